@@ -87,6 +87,7 @@ let rooms: [Room] = [
     // Floor 1: no engine yet.
     Room(1, "Core/Base"),
     Room(1, "Core/Backoff"),
+    Room(1, "Core/FairShare"),
     Room(1, "Core/Platform", uses: ["CLinux", "Base"]),
     Room(1, "Core/Columnar", uses: ["Base"]),
     Room(1, "Core/Caching", uses: ["Base", "Platform", "Columnar"]),
@@ -312,8 +313,8 @@ let rooms: [Room] = [
         "Reactor", "ServerConfiguration", "Session", "StreamHost", "TableEngine", "WebSocketConnector", "Workspace",
     ]),
     Room(6, "App/ServerResources", uses: [
-        "Base", "CHeap", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "Platform", "ProcessLink",
-        "ResourceControl", "ServerConfiguration", "Session",
+        "Base", "CHeap", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "FairShare", "Platform",
+        "ProcessLink", "ResourceControl", "ServerConfiguration", "Session",
     ]),
     Room(6, "App/RelationDescriptions", uses: [
         "Acceleration", "Base", "Catalog", "ClusterStore", "Columnar", "ControlStore", "Coordination", "DatasetEngine",
@@ -395,6 +396,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Core/TidyTests", ["Base"]),
     ("Core/BaseTests", ["Base", "Platform", "Columnar"]),
     ("Core/BackoffTests", ["Backoff"]),
+    ("Core/FairShareTests", ["FairShare"]),
     ("Core/CachingTests", ["Caching", "Columnar", "Platform"]),
     ("Datasets/ResidencyTests", ["Residency"]),
     ("Core/ProcessLinkTests", ["ProcessLink", "Base", "Platform"]),

@@ -17,6 +17,8 @@ public struct BenchContext: Sendable {
     public var dashboardPages = BenchOptions.dashboardPages
     /// Whether the narrow page leaves out the figures that need data of their own.
     public var isBrief = false
+    /// With these, the benchmark `tenants` measures what many tenants cost.
+    public var tenantCost: TenantCostOptions?
     /// Lines of progress; the command prints them.
     public var progress: @Sendable (String) -> Void
     /// That of the running benchmark, which hears of each figure as soon as it is measured.
@@ -80,7 +82,8 @@ public enum Bench {
         case "fetch": [try FetchBench.run(context)]
         case "connections": [try ConnectionsBench.run(context)]
         case "isolation": [try IsolationBench.run(context)]
-        case "tenants": [try TenantsBench.run(context)]
+        case "tenants":
+            [try context.tenantCost.map { try TenantCostBench.run($0, context) } ?? TenantsBench.run(context)]
         case "memory": [try MemoryBench.run(context)]
         case "index": [IndexBench.run(context)]
         case "keys": [try LargeIndexBench.run(context)]

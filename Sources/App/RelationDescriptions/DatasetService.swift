@@ -298,6 +298,15 @@ package final class DatasetService: DatasetDefinitions {
 
     func staleDataset(_ name: DatasetName) -> StaleDataset? { engine.staleDataset(keyIfAny(name.key)) }
 
+    var resumingDatasets: [String] { engine.resumingDatasets(tenant: tenant) }
+
+    func awaitResume(of name: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError) -> StaleDataset?
+    {
+        guard let key = keyIfAny(name) else { return nil }
+        return try await engine.awaitResume(of: key, check: check)
+    }
+
     var directoryVersion: UInt64 { relations.version }
 
     package var directory: DatasetDirectory {

@@ -14,6 +14,9 @@ package enum FreeMemory {
     /// Whether `bytes` more leave the margin free.
     package static func allows(_ bytes: Int) -> Bool { has(bytes + marginBytes) }
 
+    /// Whether idle tenants had better give their memory up.
+    package static var isShort: Bool { available < max(Machine.memoryBytes / 10, 2 * marginBytes) }
+
     /// Returns freed memory to the system.
     package static func trimAllocators() { lbx_heap_trim() }
 

@@ -3,6 +3,7 @@
 package import Catalog
 internal import Glibc
 internal import Platform
+internal import ResourceControl
 
 package enum MemoryBound {
     /// An empty process, and what has no bound of its own: rows on their way to clients, plans, caches.
@@ -14,6 +15,11 @@ package enum MemoryBound {
             let (most, isTooMuch) = Int(clamping: memory).multipliedReportingOverflow(by: 5)
             return isTooMuch ? Int.max : most / 2 + baseBytes
         }
+    }
+
+    /// The same as `held`, with the process's descendants.
+    package static func held(byTreeOf process: Int32) -> Int {
+        ProcessTree(process).processes.compactMap(held(by:)).reduce(0, +)
     }
 
     /// Bytes that a process holds for itself; nil once it is gone.

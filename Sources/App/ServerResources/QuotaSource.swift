@@ -2,6 +2,7 @@ internal import Base
 package import Catalog
 internal import Columnar
 package import ControlStore
+internal import Glibc
 package import ProcessLink
 
 /// Who knows about quotas: the server itself, or the server at the other end of a tenant process's link.
@@ -18,12 +19,26 @@ package enum QuotaSource: Sendable {
         }
     }
 
+    /// See `DatasetEngineConfiguration.awaitLoadTurn`.
+    package func awaitLoadTurn() -> @Sendable () -> Void {
+        switch self {
+        case .own(let resources):
+            let ticket: Int = resources.share.awaitLoadTurn(process: getpid())
+            return { resources.share.endLoad(ticket, process: getpid()) }
+        case .server(let link):
+            let ticket: JSON = (try? link.call("load.begin")) ?? .null
+            return { link.tell("load.end", ticket) }
+        }
+    }
+
     /// leibrix.tenants with the quotas that are enforced between processes, and how.
     package func extending(tenants table: SystemTable, _ principals: PrincipalDirectory) -> SystemTable {
         let columns: [DataType.Field] = [
             .init("cpu_reserved", .bigInt), .init("dataset_memory_bytes", .bigInt), .init("enforcement", .varchar),
             .init("processors", .varchar), .init("memory_limit_bytes", .bigInt),
-            .init("max_cpu_time_ms", .bigInt), .init("on_limit", .varchar),
+            .init("max_cpu_time_ms", .bigInt), .init("on_limit", .varchar), .init("auto_suspend_ms", .bigInt),
+            .init("resume_wait_ms", .bigInt), .init("state", .varchar), .init("kept_awake_by", .varchar),
+            .init("process_memory_bytes", .bigInt), .init("cpu_time_ms", .bigInt),
         ]
         return SystemTable(schema: table.schema, name: table.name, columns: table.columns + columns) {
             () throws(LeibrixError) in
@@ -36,7 +51,13 @@ package enum QuotaSource: Sendable {
                     .optional(status[0].string), .optional(status[1].string), .optional(status[2].integer),
                     .optional(tenant.maxCPUTimeMS), .string((tenant.onLimit ?? .error).rawValue),
                 ]
-                return row + quotas + enforced
+                let waitMS: Int64? =
+                    tenant.resumeWaitMS ?? tenant.autoSuspendMS.map { _ in TenantRecord.defaultResumeWaitMS }
+                let process: [Value] = [
+                    .optional(tenant.autoSuspendMS), .optional(waitMS), .optional(status[3].string),
+                    .optional(status[4].string), .optional(status[5].integer), .optional(status[6].integer),
+                ]
+                return row + quotas + enforced + process
             }
         }
     }

@@ -12,22 +12,33 @@ package final class ResourceWatch: Sendable {
     private static let shortMemoryMS = 4
     private static let diskMS = 1_000
 
-    private let tickers: [Ticker]
+    private let timers: [DemandTimer]
+    private let disk: Ticker?
 
     /// `reserve` is nil where there is none, or another process refills it.
     package init(_ sql: SQLServer, _ datasets: DatasetEngine, reserve: DiskReserve?) {
-        let memory = Ticker(name: "memory-watch", milliseconds: Self.memoryMS) { Self.watchMemory(sql, datasets) }
-        let idle = Lock(IdleTrim())
-        let trim = Ticker(name: "idle-trim", milliseconds: IdleTrim.periodMS) {
-            if idle.withLock({ $0.isDue(cpuNanos: Clock.processCPUNanos()) }) { FreeMemory.trimAllocators() }
+        let memory = DemandTimer(name: "memory-watch", periodMS: Self.memoryMS) {
+            Self.watchMemory(sql, datasets)
+            let usage: ProcessUsage = .own
+            let isBusy: Bool = usage[.runningStatements] > 0 || usage[.busyLoaders] > 0 || sql.hasStatementInEngine
+            return isBusy ? Self.memoryMS : nil
         }
+        datasets.observeLoaders { [weak memory] in memory?.noteWork() }
+        let idle = Lock(IdleTrim())
+        let trim = DemandTimer(name: "idle-trim", periodMS: IdleTrim.periodMS) {
+            let nanos: Int = Clock.processCPUNanos()
+            if idle.withLock({ $0.isDue(cpuNanos: nanos) }) { FreeMemory.trimAllocators() }
+            return idle.withLock { $0.isPending } ? IdleTrim.periodMS : nil
+        }
+        timers = [memory, trim]
+        for timer in timers { timer.followActivity() }
         guard let reserve else {
-            tickers = [memory, trim]
+            disk = nil
             return
         }
         reserve.refill(to: 0)
         let mostBytes = Lock(reserve.bytes)
-        let disk = Ticker(name: "disk-reserve", milliseconds: Self.diskMS) {
+        disk = Ticker(name: "disk-reserve", milliseconds: Self.diskMS) {
             let bytes = reserve.bytes
             let most = mostBytes.withLock { most in
                 most = max(most, bytes)
@@ -35,7 +46,6 @@ package final class ResourceWatch: Sendable {
             }
             reserve.refill(to: most)
         }
-        tickers = [memory, trim, disk]
     }
 
     /// Returns when nothing runs, memory is plenty, or a statement was stopped.
@@ -65,5 +75,8 @@ package final class ResourceWatch: Sendable {
         return largest.bytes > max(own, FreeMemory.marginBytes / 2) ? largest.process : nil
     }
 
-    package func stop() { for ticker in tickers { ticker.stop() } }
+    package func stop() {
+        for timer in timers { timer.stop() }
+        disk?.stop()
+    }
 }

@@ -26,7 +26,7 @@ public final class TenantHost: Sendable {
         let postgres: PostgresDoor<TenantServers>
         let http: HTTPServer<ServerState>
         let group: EventLoopGroup
-        let reports: Ticker
+        let reports: DemandTimer
     }
 
     private static let reportMS = 1_000
@@ -38,6 +38,9 @@ public final class TenantHost: Sendable {
     private let running = Lock<Running?>(nil)
     /// Held for as long as the process lives: the right to the data directory.
     private let directoryLock = Lock<PassedDescriptor?>(nil)
+
+    /// The counters as the server knows them. Its lock keeps reports in order.
+    private let reportedCounts = Lock<[String: Int]>([:])
 
     private init() {
         descriptor = ChildProcess.linkToParent()
@@ -73,7 +76,9 @@ public final class TenantHost: Sendable {
         switch name {
         case "start": try start(argument, carried)
         case "stop": try stop(deadlineMS: Int(argument.integer ?? 0))
+        case "suspend": return try suspend()
         case "alter":
+            defer { ProcessActivity.note() }
             let now = try current()
             now.parts.rules.adopt(TenantGrants(json: argument))
             if let tenant = now.parts.principals.tenant(now.tenant) { try now.parts.tenants.tenantAltered(tenant) }
@@ -102,16 +107,42 @@ public final class TenantHost: Sendable {
         parts.tenants.setForeign { [link] (role) throws(LeibrixError) in try link.call("roles", .string(role)).string }
         try Self.wait { () async throws(LeibrixError) in try await parts.datasets.start() }
         parts.tenants.pages.start()
-        let group = try EventLoopGroup(loops: configuration.reactors)
+        let cpu: Int64 = parts.principals.tenant(start.tenant)?.cpu ?? .max
+        let group = try EventLoopGroup(loops: min(configuration.reactors, Int(clamping: cpu)))
         worker.start(parts, group, leaseMS: configuration.cluster.leaseMS)
         let state = ServerState(allowedOrigins: configuration.httpOrigins, workspace: parts.tenants.workspace)
         state.started(parts.servers) { [] }
-        let reports = Ticker(name: "report", milliseconds: Self.reportMS) { [link] in link.tell("report", parts.report.json) }
+        let (tenant, isOnWorker): (String, Bool) = (start.tenant, start.clusterSecret != nil)
+        let reports = DemandTimer(name: "report", periodMS: Self.reportMS, followUps: 1) { [self] in
+            report(parts, tenant: tenant)
+            let changesUnasked: Bool = parts.archiving != nil || isOnWorker || parts.datasets.hasLoads
+            return changesUnasked ? Self.reportMS : nil
+        }
         let made = Running(
             tenant: start.tenant, parts: parts, postgres: PostgresDoor(service: parts.servers, group: group), http: HTTPServer(service: state), group: group,
             reports: reports)
         running.withLock { $0 = made }
-        link.tell("report", parts.report.json)
+        report(parts, tenant: tenant)
+        reports.followActivity()
+    }
+
+    private func report(_ parts: ServerParts, tenant: String) {
+        reportedCounts.withLock { known in
+            var report: TenantReport = parts.report(tenant: tenant)
+            report.counts.removeAll { known.updateValue($0.value, forKey: $0.key) == $0.value }
+            link.tell("report", report.json)
+        }
+    }
+
+    /// Closes everything and describes what is left, or returns null if something keeps the tenant awake.
+    private func suspend() throws(LeibrixError) -> JSON {
+        let now = try current()
+        let isIdle: Bool = now.parts.keptAwakeBy(tenant: now.tenant).isEmpty && now.parts.datasets.stopIfNoLoads()
+        report(now.parts, tenant: now.tenant)
+        guard isIdle else { return .null }
+        let description: JSON = try now.parts.describeForSuspension(tenant: now.tenant)
+        let isArchived: Bool = try now.parts.isArchived { () throws(LeibrixError) in try stop(deadlineMS: 0) }
+        return .object((description.members ?? []) + [JSON.Member("archived", .bool(isArchived))])
     }
 
     private func stop(deadlineMS: Int) throws(LeibrixError) {
@@ -142,13 +173,25 @@ public final class TenantHost: Sendable {
     @Sendable private func hear(_ name: String, _ argument: JSON, _ carried: PassedDescriptor?) {
         if name == "principals" { return store.heard(argument) }
         if name.hasPrefix("cluster.") { return worker.hear(name, argument, carried) }
+        if name == "usage", let carried { return Self.shareUsage(carried) }
         guard let now = running.withLock({ $0 }) else { return }
         switch name {
+        case "budget": ProcessActivity.note()
+        case "threads": BlockingPool.replaceThreads()
         case "connection": take(argument, carried, now)
         case "end":
             guard let number = argument["session"]?.integer, let what = AwaySession.End(rawValue: argument["what"]?.string ?? "") else { return }
             now.parts.sql.end(Int32(truncatingIfNeeded: number), what)
         default: break
+        }
+    }
+
+    private static func shareUsage(_ page: PassedDescriptor) {
+        let descriptor: Int32 = page.take()
+        defer { extendLifetime(PassedDescriptor(taking: descriptor)) }
+        do throws(LeibrixError) { try ProcessUsage.own.share(descriptor) } catch {
+            Log.error("tenant.usage", .text("error", error.description))
+            ProcessEnd.now(1)
         }
     }
 
@@ -164,9 +207,10 @@ public final class TenantHost: Sendable {
 }
 
 extension ServerParts {
-    package var report: TenantReport {
+    package func report(tenant: String) -> TenantReport {
         var report = TenantReport()
-        let count = principals.tenants.reduce(0) { $0 + datasets.datasets(tenant: $1.name).count }
+        let count = datasets.datasets(tenant: tenant).count
+        report.keptAwakeBy = keptAwakeBy(tenant: tenant)
         report.datasets = count
         report.residentBytes = datasets.residentBytes
         report.runsAlone = count > 0 || !streams.objects.isEmpty

@@ -6,6 +6,7 @@ internal import Platform
 
 enum BenchProgram {
     private static let numberMax = 1_024.0
+    private static let tenantsMax: Double = 100_000
     private static let flags =
         BenchOptions.flags + [Arguments.Flag("server", placeholder: "FILE", "The leibrix executable to measure.")]
 
@@ -39,11 +40,13 @@ enum BenchProgram {
     }
 
     private static func context(_ arguments: Arguments, server: String) throws(LeibrixError) -> BenchContext {
-        func number(_ flag: String, _ fallback: Double, atLeast least: Double) throws(LeibrixError) -> Double {
+        func number(_ flag: String, _ fallback: Double, atLeast least: Double, atMost most: Double = numberMax)
+            throws(LeibrixError) -> Double
+        {
             guard let text = arguments.value(flag) else { return fallback }
-            guard let value = Double(text), (least...numberMax).contains(value) else {
+            guard let value = Double(text), (least...most).contains(value) else {
                 throw LeibrixError(
-                    .configuration, "--\(flag) wants a number from \(least) to \(numberMax), not \(text)")
+                    .configuration, "--\(flag) wants a number from \(least) to \(most), not \(text)")
             }
             return value
         }
@@ -53,6 +56,15 @@ enum BenchProgram {
             rounds: Int(try number("rounds", 3, atLeast: 1)), cache: arguments.value("cache"), executable: server,
             progress: { printLine($0) })
         context.isBrief = arguments.has("brief")
+        if arguments.has("tenants") {
+            let tenants: Double = try number("tenants", 1, atLeast: 1, atMost: tenantsMax)
+            let active: Double = try number("active", tenants, atLeast: 1, atMost: tenants)
+            context.tenantCost = TenantCostOptions(
+                tenants: Int(tenants), active: arguments.has("active") ? Int(active) : nil,
+                skew: try number("skew", 0, atLeast: 0, atMost: 10))
+        } else if arguments.has("active") || arguments.has("skew") {
+            throw LeibrixError(.configuration, "--active and --skew need --tenants", hint: "Write --tenants 53.")
+        }
         if let page = arguments.value("page") {
             guard BenchOptions.dashboardPages.contains(page) else {
                 throw LeibrixError(

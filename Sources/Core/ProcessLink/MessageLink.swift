@@ -36,6 +36,12 @@ public final class MessageLink: Sendable {
         while unsafe poll(&watched, 1, -1) <= 0 {}
     }
 
+    /// Returns false if neither a message nor the end has come in time.
+    package func waitForMessage(milliseconds: Int) -> Bool {
+        var watched = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+        return unsafe poll(&watched, 1, Int32(clamping: milliseconds)) != 0
+    }
+
     /// The other end gets a descriptor of its own of what `carried` names. Throws `cancelled` when the other end is gone.
     public func send(_ message: JSON, carrying carried: PassedDescriptor? = nil) throws(LeibrixError) {
         let text = Array(message.text().utf8)

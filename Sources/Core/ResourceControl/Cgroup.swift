@@ -66,16 +66,21 @@ public struct Cgroup: Sendable {
         let bytes = memoryBytes.map { String($0) }
         if isUnified {
             try KernelFile.write("\(quota ?? "max") \(Self.periodMicros)", to: cpu + "/cpu.max")
-            try KernelFile.write(String(weight * 100), to: cpu + "/cpu.weight")
             try KernelFile.write(bytes ?? "max", to: memory + "/memory.max")
         } else {
             try KernelFile.write(String(Self.periodMicros), to: cpu + "/cpu.cfs_period_us")
             try KernelFile.write(quota ?? "-1", to: cpu + "/cpu.cfs_quota_us")
-            // Here a group competes with each of the server's threads, not with the server as a whole.
-            let shares = weight * 1_024 * sysconf(Int32(_SC_NPROCESSORS_ONLN))
-            try KernelFile.write(String(shares), to: cpu + "/cpu.shares")
             try KernelFile.write(bytes ?? "-1", to: memory + "/memory.limit_in_bytes")
         }
+        try setWeight(percent: weight * 100)
+    }
+
+    /// Of the kernel's default.
+    func setWeight(percent: Int) throws(LeibrixError) {
+        guard !isUnified else { return try KernelFile.write(String(percent), to: cpu + "/cpu.weight") }
+        // Here a group competes with each of the server's threads, not with the server as a whole.
+        let shares = percent * 1_024 * sysconf(Int32(_SC_NPROCESSORS_ONLN)) / 100
+        try KernelFile.write(String(shares), to: cpu + "/cpu.shares")
     }
 
     var isEmpty: Bool { KernelFile.words(cpu + "/cgroup.procs").isEmpty }

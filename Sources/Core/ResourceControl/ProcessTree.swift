@@ -16,7 +16,7 @@ public struct ProcessTree: Sendable {
     /// The processors that the root may run on.
     var processors: [Int32] { (0..<Int32(LBX_AFFINITY_PROCESSORS_MAX)).filter { lbx_affinity_contains(root, $0) } }
 
-    var processes: [Int32] {
+    package var processes: [Int32] {
         let children = Self.threads(of: root).flatMap { KernelFile.words("/proc/\(root)/task/\($0)/children") }
         let included = children.compactMap { Int32($0) }.filter { !excluded.contains($0) }
         return [root] + included.flatMap { ProcessTree($0).processes }
@@ -41,6 +41,38 @@ public struct ProcessTree: Sendable {
     func lowerPriority(by steps: Int32) {
         let kind = __priority_which_t(PRIO_PROCESS.rawValue)
         forEachThread { setpriority(kind, id_t($0), getpriority(kind, id_t($0)) + steps) }
+    }
+
+    /// Puts the threads that run the root's statements `steps` of nice below their usual priority, and gives them this
+    /// time slice. DuckDB's workers never end, so they are lowered only where they can be raised again.
+    func deferStatements(steps: Int32, sliceNanos: UInt64) {
+        let kind = __priority_which_t(PRIO_PROCESS.rawValue)
+        let usual: Int32 = getpriority(kind, id_t(root)) + ThreadPriority.queries.rawValue
+        var limit = rlimit()
+        _ = unsafe getrlimit(__rlimit_resource_t(__RLIMIT_NICE.rawValue), &limit)
+        // RLIMIT_NICE counts from nice 20 downwards.
+        let mayRaise: Bool = limit.rlim_cur >= rlim_t(max(20 - usual, 0)) || Self.hasNiceCapability
+        for thread in Self.threads(of: root) {
+            let name: String = KernelFile.words("/proc/\(root)/task/\(thread)/comm").first ?? ""
+            guard ["engine", "duckdb"].contains(name) else { continue }
+            if name == "engine" || mayRaise { setpriority(kind, id_t(thread), usual + steps) }
+            Cores.setTimeSlice(ofThread: thread, nanos: sliceNanos)
+        }
+    }
+
+    /// CAP_SYS_NICE is bit 23. It counts only outside user namespaces, where the identity map covers all ids.
+    private static let hasNiceCapability: Bool = {
+        let mask: String? = KernelFile.words("/proc/self/status").drop { $0 != "CapEff:" }.dropFirst().first
+        return (mask.flatMap { UInt64($0, radix: 16) } ?? 0) & 1 << 23 != 0
+            && KernelFile.words("/proc/self/uid_map") == ["0", "0", "4294967295"]
+    }()
+
+    /// The CPU time of the root alone, for one system call; nil once it is gone.
+    package var rootCPUNanos: Int? {
+        // What clock_getcpuclockid(3) computes.
+        let clock = clockid_t(~root << 3 | 2)
+        var time = timespec()
+        return unsafe clock_gettime(clock, &time) == 0 ? time.tv_sec * 1_000_000_000 + time.tv_nsec : nil
     }
 
     private static func threads(of process: Int32) -> [Int32] {

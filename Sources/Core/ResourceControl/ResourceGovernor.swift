@@ -13,6 +13,7 @@ public final class ResourceGovernor: Sendable {
         var applied: (quota: ResourceQuota, placement: ProcessorPlan.Placement)?
         var memoryLimit: Int?
         var isDemoted = false
+        var givesWay = false
     }
 
     private struct State {
@@ -25,6 +26,11 @@ public final class ResourceGovernor: Sendable {
     /// Protects reserved processors from other programs, and from other tenants once every processor is reserved.
     private static let dedicatedWeight = 20
     private static let demotionSteps: Int32 = 10
+    /// For a process that gives way to quiet ones. Without a cgroup its statements stay just above background work.
+    private static let givingWayWeightPercent: Int = 10
+    private static let givingWaySteps: Int32 = 7
+    /// Longer than the kernel's default, so that any other thread that wakes up preempts it.
+    private static let givingWaySliceNanos: UInt64 = 10_000_000
     private static let exitWaitMS = 2_000
 
     private let processors = ProcessTree(getpid()).processors
@@ -73,6 +79,26 @@ public final class ResourceGovernor: Sendable {
         state.withLock { state in
             state.members.removeAll { $0.process == process }
             apply(&state)
+        }
+    }
+
+    /// Whether its children have cgroups.
+    package var usesCgroups: Bool { state.withLock { $0.members.contains { $0.group != nil } } }
+
+    /// Lowers the share of the processors that a child or this process gets, or restores it. A tenant with reserved
+    /// processors keeps its own. Threads that start later are covered only by the next call.
+    package func setGivesWay(_ givesWay: Bool, process: Int32) {
+        state.withLock { state in
+            let index: Int? = state.members.firstIndex { $0.process == process }
+            guard index != nil || process == getpid() else { return }
+            let member: Member? = index.map { state.members[$0] }
+            let givesWay: Bool = givesWay && member?.quota.cpuReserved ?? 0 == 0
+            ProcessTree(process).deferStatements(
+                steps: givesWay && member?.group == nil ? Self.givingWaySteps : 0,
+                sliceNanos: givesWay ? Self.givingWaySliceNanos : 0)
+            guard let index, let member, member.givesWay != givesWay else { return }
+            state.members[index].givesWay = givesWay
+            if let placement = member.applied?.placement { applyWeight(placement, to: state.members[index]) }
         }
     }
 
@@ -133,5 +159,11 @@ public final class ResourceGovernor: Sendable {
             try group.limit(cpu: ceiling, weight: weight, memoryBytes: member.quota.memoryBytes)
             member.memoryLimit = member.quota.memoryBytes
         } catch { Log.warning("quota.limit", .text("tenant", member.name), .text("error", error.message)) }
+        if member.givesWay { applyWeight(placement, to: member) }
+    }
+
+    private func applyWeight(_ placement: ProcessorPlan.Placement, to member: Member) {
+        let shared: Int = member.givesWay ? Self.givingWayWeightPercent : 100
+        try? member.group?.setWeight(percent: placement.isDedicated ? Self.dedicatedWeight * 100 : shared)
     }
 }

@@ -1,6 +1,8 @@
 #define _GNU_SOURCE
 #include "CLinux.h"
+#include <fcntl.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 
 void lbx_name_thread(const char *name) { pthread_setname_np(pthread_self(), name); }
@@ -51,16 +53,28 @@ struct turns {
   uint64_t runtime, deadline, period;
 };
 
-int lbx_shorten_turns(uint64_t nanos) {
-  struct turns turns;
-  memset(&turns, 0, sizeof turns);
-  turns.size = sizeof turns;
-  if (syscall(SYS_sched_getattr, 0, &turns, sizeof turns, 0)) return -1;
-  if (turns.policy != SCHED_OTHER) return -1;
-  turns.size = sizeof turns;
-  turns.flags = 0;
-  turns.runtime = nanos;
-  return syscall(SYS_sched_setattr, 0, &turns, 0) ? -1 : 0;
+int lbx_set_time_slice(int thread, uint64_t nanos) {
+	struct turns turns;
+	memset(&turns, 0, sizeof turns);
+	turns.size = sizeof turns;
+	if (syscall(SYS_sched_getattr, thread, &turns, sizeof turns, 0))
+		return -1;
+	if (turns.policy != SCHED_OTHER)
+		return -1;
+	turns.size = sizeof turns;
+	turns.flags = 0;
+	turns.runtime = nanos;
+	return syscall(SYS_sched_setattr, thread, &turns, 0) ? -1 : 0;
+}
+
+int lbx_shared_memory(long bytes) {
+	int descriptor = memfd_create("leibrix-usage", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+	if (descriptor < 0)
+		return -1;
+	if (!ftruncate(descriptor, bytes) && !fcntl(descriptor, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW))
+		return descriptor;
+	close(descriptor);
+	return -1;
 }
 
 int lbx_current_processor(void) { return sched_getcpu(); }

@@ -130,11 +130,22 @@ package final class Admission: Sendable {
 
     /// Runs one turn and then those that wait in its lane, until none does.
     private func work(_ first: @Sendable () -> Void, in lane: Lane) {
-        first()
+        Self.counted(first)
         while let next = takeNext(in: lane) {
             _ = next.control?.wait(nil)
-            next.run()
+            Self.counted(next.run)
         }
+    }
+
+    /// Other tenants' background work gives way to what is counted here.
+    private static func counted(_ turn: @Sendable () -> Void) {
+        let (usage, begun): (ProcessUsage, UInt64) = (.own, Clock.system.monotonicNanos())
+        usage.add(1, to: .runningStatements)
+        ProcessActivity.note()
+        turn()
+        usage.add(Int(Clock.system.monotonicNanos() - begun), to: .statementNanos)
+        usage.add(-1, to: .runningStatements)
+        ProcessActivity.note()
     }
 
     private func takeNext(in lane: Lane) -> Turn? {

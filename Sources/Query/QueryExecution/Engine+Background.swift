@@ -49,10 +49,12 @@ final class ScheduledEngine: ScheduledDatabase {
         return load
     }
 
-    func tidy() {
+    func tidy() -> Int? {
         let monitor: Connection = background.monitor
         ledger.tidy(MemoryLedger.Database(memoryBytes: monitor.memoryLimitBytes) { monitor.isPublished($0) })
-        recipes.withLock { $0 }?.tick()
+        let keeper: RecipeKeeper? = recipes.withLock { $0 }
+        keeper?.tick()
+        return keeper?.nextTickMS
     }
 }
 
@@ -67,14 +69,15 @@ extension Engine {
 
     /// See `RecipeKeeper`. `access` gives nil for a role that is gone.
     package func keepRecipes(
-        in folder: String, database name: String, release: String, _ metrics: MetricsRegistry,
+        in folder: String, database name: String, release: String, isPaced: Bool, _ metrics: MetricsRegistry,
         access: @escaping @Sendable (_ role: String) -> RoleAccess?
     ) {
         guard let (learner, database) = relearning else { return }
         let file: RecipeFile = RecipeFile(folder: folder, tenant: background.tenant, database: name, release: release)
         let replay: RecipeReplay = RecipeReplay(learner: learner, database: database, access: access)
-        let keeper: RecipeKeeper = RecipeKeeper(file, replay, metrics)
+        let keeper: RecipeKeeper = RecipeKeeper(file, replay, isPaced: isPaced, metrics)
         scheduled.recipes.withLock { $0 = keeper }
+        ProcessActivity.note()
     }
 
     /// Differs whenever `recipes` may.
@@ -84,7 +87,10 @@ extension Engine {
     package var recipes: [Recipe] { scheduled.recipes.withLock { $0 }?.trusted ?? [] }
 
     /// Runs another worker's recipes in the background, with the rights that their roles have here.
-    package func adopt(_ recipes: [Recipe]) { scheduled.recipes.withLock { $0 }?.adopt(recipes) }
+    package func adopt(_ recipes: [Recipe]) {
+        scheduled.recipes.withLock { $0 }?.adopt(recipes)
+        ProcessActivity.note()
+    }
 
     /// Computes the stale result that `served` has found again, shortly before it is too old for the sessions that read
     /// it, and in no log of theirs. `withSnapshot` calls its argument with a scan token that sees what is committed.

@@ -46,6 +46,7 @@ final class RecipeKeeper: Sendable {
     }
 
     private static let saveSeconds: Int = 30
+    private static let pacedDelaySeconds: Int = 3
     /// The pauses double, so datasets have about half an hour to become ready.
     private static let roundsMax: Int = 12
     /// One subquery may take the credit of another, inside or around it.
@@ -57,10 +58,13 @@ final class RecipeKeeper: Sendable {
     private let restored: Counter
     /// The previous process ended during a replay. Other workers still have the statement that may have caused that.
     private let refusesOthers: Bool
+    /// A tenant that resumes may leave again after one page. So it takes one step a second, and not at once.
+    private let isPaced: Bool
     private let state: Lock<State>
 
-    init(_ file: RecipeFile, _ replay: RecipeReplay, _ metrics: MetricsRegistry) {
+    init(_ file: RecipeFile, _ replay: RecipeReplay, isPaced: Bool, _ metrics: MetricsRegistry) {
         (self.file, self.replay, reruns) = (file, replay, replay.learner.reruns)
+        self.isPaced = isPaced
         restored = metrics.counter(
             "leibrix_recipes_restored_total", "Saved or received statements that ran in the background.")
         var saved: RecipeFile.Contents = RecipeFile.Contents()
@@ -75,7 +79,8 @@ final class RecipeKeeper: Sendable {
         }
         state = Lock(
             State(
-                book: book, indexes: saved.indexes, waiting: trusted, savesAt: Self.now + Self.saveSeconds,
+                book: book, indexes: saved.indexes, waiting: trusted,
+                roundAt: isPaced ? Self.now + Self.pacedDelaySeconds : 0, savesAt: Self.now + Self.saveSeconds,
                 hasChanged: saved.isReplaying))
     }
 
@@ -128,9 +133,20 @@ final class RecipeKeeper: Sendable {
         let isQueued: Bool = reruns.runner.submit(.demandReport) { [self] job in
             perform(step, job)
             state.withLock { $0.isBusy = false }
-            tick()
+            if !isPaced { tick() }
         }
         if !isQueued { state.withLock { $0.isBusy = false } }
+    }
+
+    /// When `tick` next has something to do.
+    var nextTickMS: Int? {
+        let now: Int = Self.now
+        return state.withLock { state in
+            if state.isBusy || !state.reported.isEmpty { return 0 }
+            let hasRound: Bool = !state.waiting.isEmpty && state.rounds < Self.roundsMax
+            let times: [Int?] = [state.hasChanged ? state.savesAt : nil, hasRound ? state.roundAt : nil]
+            return times.compactMap(\.self).min().map { max($0 - now, 0) * 1_000 }
+        }
     }
 
     /// Once no job runs.

@@ -4,6 +4,8 @@
 // While no statement runs, jobs start at once and cost nothing. Otherwise each tenant has a balance of CPU time, which
 // accrues at a fixed rate. Its jobs start, and its builds go on, only while that balance is positive. So they take a
 // bounded share of a server that is never idle, and always get that share.
+//
+// The server may also pause all jobs of this process that no client waits for, in favour of other tenants.
 
 struct JobQueue<Job: AnyObject & Sendable>: Sendable {
     struct Entry: Sendable {
@@ -15,6 +17,8 @@ struct JobQueue<Job: AnyObject & Sendable>: Sendable {
 
     private(set) var waiting: [Entry] = []
     private(set) var running: [Entry] = []
+    /// The machine's budget for background work is spent, or it is another process's turn.
+    var isMachineBusy: Bool = false
     private var loads: [DatabaseLoad] = []
     private var isBusy: Bool = false
     private var idleAt: UInt64 = 0
@@ -72,7 +76,7 @@ struct JobQueue<Job: AnyObject & Sendable>: Sendable {
 
     /// Whether a running job is to wait at its next step. It hurries if an urgent job needs its lane.
     func mustPause(_ ticket: JobTicket) -> Bool {
-        !ticket.isUrgent && isOverBudget(ticket)
+        !ticket.isUrgent && (isOverBudget(ticket) || isMachineBusy && !ticket.kind.isPrepaid)
             && !waiting.contains { $0.ticket.isUrgent && $0.ticket.sharesLane(with: ticket) }
     }
 
@@ -116,6 +120,7 @@ struct JobQueue<Job: AnyObject & Sendable>: Sendable {
     private func isDue(_ entry: Entry) -> Bool {
         let ticket: JobTicket = entry.ticket
         if ticket.isUrgent { return true }
+        if isMachineBusy { return false }
         if !isOverdue(entry), loads.contains(where: { $0.tenant == ticket.tenant && $0.isMemoryShort }) { return false }
         // A worker of DuckDB's that takes a background task is lost to clients until that ends.
         let dueAt: UInt64 = min(

@@ -7,8 +7,9 @@ internal import Synchronization
 /// A database whose statements background work gives way to. The timer calls it, so it must not block.
 package protocol ScheduledDatabase: AnyObject, Sendable {
     var load: DatabaseLoad { get }
-    /// It is called about once a second.
-    func tidy()
+    /// It is called about once a second while the process is active.
+    /// Returns the milliseconds until it must be called again, even if the process is idle.
+    func tidy() -> Int?
 }
 
 package final class Scheduler: Sendable {
@@ -20,24 +21,29 @@ package final class Scheduler: Sendable {
         var queue: JobQueue<BackgroundJob> = JobQueue()
         var attached: [Attached] = []
         var tidiedAt: UInt64 = 0
+        var tickedAt: UInt64 = 0
+        var tidyDueAt: UInt64?
         var cpuMicros: Counter?
+        /// The CPU time of the jobs that have ended, without urgent ones.
+        var endedNanos: Int = 0
     }
 
     private let state: Lock<State> = Lock(State())
-    private let bell: Doorbell = Doorbell()
-    private let timer: BlockingPool = BlockingPool(name: "scheduler", threads: 1)
+    private let timer: Lock<DemandTimer?> = Lock(nil)
     private let pool: BlockingPool = BlockingPool(
         name: "background", threads: SchedulingLimits.threads, priority: .rollups)
     private let promptPool: BlockingPool = BlockingPool(
         name: "prompt", threads: SchedulingLimits.threads, priority: .queries)
 
     package init() {
-        timer.start { [weak self, bell] in
-            while let waitMS = self?.tick() { _ = bell.wait(milliseconds: waitMS) }
+        let made = DemandTimer(name: "scheduler", periodMS: SchedulingLimits.tidyMS, followUps: 2) { [weak self] in
+            self?.tick()
         }
+        timer.withLock { $0 = made }
+        made.followActivity()
     }
 
-    deinit { bell.ring() }
+    private func wake() { timer.withLock { $0 }?.wake() }
 
     /// The nanoseconds of the monotonic clock.
     package static var now: UInt64 { Clock.system.monotonicNanos() }
@@ -100,7 +106,7 @@ package final class Scheduler: Sendable {
     func stopRunningJobs(where isMeant: (JobTicket) -> Bool) -> Bool {
         let jobs: [BackgroundJob] = running.filter { isMeant($0.ticket) }
         for job in jobs { job.stop() }
-        bell.ring()
+        wake()
         for _ in 0..<SchedulingLimits.stopWaitMS {
             guard running.contains(where: { job in jobs.contains { $0 === job } }) else { break }
             Pause.milliseconds(1)
@@ -112,30 +118,49 @@ package final class Scheduler: Sendable {
 
     private func add(_ job: BackgroundJob) -> Bool {
         let now: UInt64 = Self.now
-        defer { bell.ring() }
+        defer { wake() }
         return state.withLock { $0.queue.add(job, job.ticket, at: now) }
     }
 
-    /// Returns the milliseconds until the next tick.
-    private func tick() -> Int {
+    /// Returns the milliseconds until the next tick, if one is needed.
+    private func tick() -> Int? {
         let databases: [any ScheduledDatabase] = state.withLock { $0.attached }.compactMap(\.database)
         let (now, loads): (UInt64, [DatabaseLoad]) = (Self.now, databases.map(\.load))
         for job in running { job.watch() }
         let (started, hasJobs, tidies) = state.withLock { state -> ([(BackgroundJob, Bool)], Bool, Bool) in
+            // The timer has rested since its last tick, so statements have not run all that time.
+            let lately: UInt64 = now - min(now, UInt64(SchedulingLimits.tidyMS) * 2_000_000)
+            if state.tickedAt < lately { state.queue.advance(to: lately, loads: []) }
+            state.tickedAt = now
             state.queue.advance(to: now, loads: loads)
+            state.queue.isMachineBusy = ProcessUsage.own[.isBackgroundPaused] != 0
             for entry in state.queue.running {
                 state.queue.charge(entry.job, totalNanos: entry.job.spentNanos)
                 entry.job.mustPause.store(state.queue.mustPause(entry.ticket), ordering: .relaxed)
             }
             var started: [(BackgroundJob, Bool)] = []
             while let job = state.queue.startNext() { started.append((job, state.queue.runsPromptly(job.ticket))) }
+            Self.publishUsage(&state)
             let tidies: Bool = now >= state.tidiedAt + UInt64(SchedulingLimits.tidyMS) * 1_000_000
             if tidies { state.tidiedAt = now }
             return (started, !state.queue.running.isEmpty || !state.queue.waiting.isEmpty, tidies)
         }
         for (job, isPrompt) in started { (isPrompt ? promptPool : pool).start { self.run(job) } }
-        if tidies { for database in databases { database.tidy() } }
-        return hasJobs ? SchedulingLimits.tickMS : SchedulingLimits.tidyMS
+        if tidies {
+            let waitMS: Int? = databases.compactMap { $0.tidy() }.min().map { max($0, SchedulingLimits.tidyMS) }
+            state.withLock { $0.tidyDueAt = waitMS.map { now + UInt64($0) * 1_000_000 } }
+        }
+        guard !hasJobs else { return SchedulingLimits.tickMS }
+        let dueAt: UInt64? = state.withLock { $0.tidyDueAt }
+        return dueAt.map { max(Int(($0 - min($0, now)) / 1_000_000) + 1, SchedulingLimits.tickMS) }
+    }
+
+    /// For the server, which shares one budget among all processes.
+    private static func publishUsage(_ state: inout State) {
+        let running: [JobQueue<BackgroundJob>.Entry] = state.queue.running.filter { !$0.ticket.isUrgent }
+        let jobs: Int = running.count + state.queue.waiting.count { !$0.ticket.isUrgent }
+        ProcessUsage.own.set(.backgroundJobs, to: jobs)
+        ProcessUsage.own.set(.backgroundNanos, to: running.reduce(state.endedNanos) { $0 + $1.chargedNanos })
     }
 
     private func run(_ job: BackgroundJob) {
@@ -144,7 +169,10 @@ package final class Scheduler: Sendable {
             state.queue.charge(job, totalNanos: job.spentNanos)
             state.queue.ended(job)
             state.cpuMicros?.add(job.spentNanos / 1_000)
+            if !job.ticket.isUrgent { state.endedNanos += job.spentNanos }
         }
-        bell.ring()
+        // One build often makes the next one due.
+        ProcessActivity.note()
+        wake()
     }
 }

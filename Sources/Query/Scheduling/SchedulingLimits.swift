@@ -19,7 +19,7 @@ package enum SchedulingLimits {
     /// After this time a job goes before those of higher priority, and no longer waits for memory.
     static let overdueNanos: UInt64 = 10_000_000_000
 
-    /// The timer's period while there are jobs, and otherwise.
+    /// The timer's period while there are jobs, and while the process is active without any.
     static let tickMS: Int = 10
     static let tidyMS: Int = 1_000
     static let stopWaitMS: Int = 2_000

@@ -93,7 +93,9 @@ public struct SavedItems: Sendable {
     func load() throws(LeibrixError) -> [String: JSON] {
         let prefix = Self.keyPrefix(user.tenant)
         var items: [String: JSON] = [:]
-        for (key, value) in try store.load().settings where key.hasPrefix(prefix) { items[key] = try JSON.parse(value) }
+        let stored: ControlState = try store.load(
+            ControlScope(tenant: user.tenant, settings: [prefix], hasEpochs: false))
+        for (key, value) in stored.settings where key.hasPrefix(prefix) { items[key] = try JSON.parse(value) }
         return items
     }
 

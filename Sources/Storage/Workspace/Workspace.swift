@@ -99,7 +99,7 @@ public final class Workspace: Sendable {
     public func remove(tenant: String) throws(LeibrixError) {
         guard principals.tenant(tenant) == nil else { return }
         let prefix = SavedItems.keyPrefix(tenant)
-        let keys = try principals.store.load().settings.keys.filter { $0.hasPrefix(prefix) }
+        let keys = try principals.store.load(.definitions).settings.keys.filter { $0.hasPrefix(prefix) }
         // One at a time, as etcd limits a transaction's operations. Every worker does this; in the same order, a
         // worker that loses a race can stop, because the winner goes on.
         for key in keys.sorted() { try principals.store.commit([.delete(.setting(key))]) }

@@ -48,10 +48,13 @@ package final class MirrorEngine: Sendable {
     /// Before `start`, where the replication slots may be another server's. Statements on mirrors throw `reason`.
     package func suspend(_ reason: LeibrixError) { suspension.withLock { $0 = reason } }
 
-    package func start() {
-        let catalogs = SlotMark.all(in: tables).map(\.catalog) + tables.catalog.tables.compactMap(\.mirror?.catalog)
-        for origin in tables.catalog.importOrigins where origin.base == .datasets { _ = try? worker(origin.catalog) }
-        for catalog in Set(catalogs + SchemaFollowing.all(in: tables).map(\.catalog)) { _ = try? worker(catalog) }
+    package func start() { for catalog in followedCatalogs { _ = try? worker(catalog) } }
+
+    /// The catalogs whose rows or definitions it follows.
+    package var followedCatalogs: Set<String> {
+        let mirrored = SlotMark.all(in: tables).map(\.catalog) + tables.catalog.tables.compactMap(\.mirror?.catalog)
+        let imported: [String] = tables.catalog.importOrigins.filter { $0.base == .datasets }.map(\.catalog)
+        return Set(mirrored + imported + SchemaFollowing.all(in: tables).map(\.catalog))
     }
 
     /// Before the table engine closes. Blocks.

@@ -9,4 +9,10 @@ import Testing
         let due = cpuMS.filter { trim.isDue(cpuNanos: $0 * 1_000_000) }
         #expect(due == [9_010, 9_510])
     }
+
+    @Test func aProcessAtRestTrimsAfterLittleWork() {
+        var trim = IdleTrim()
+        let due = [100, 110, 111, 112].filter { trim.isDue(cpuNanos: $0 * 1_000_000) }
+        #expect(due == [111] && !trim.isPending)
+    }
 }

@@ -48,6 +48,18 @@ import Testing
         #expect(second == [.check, .rollups, .demandReport])
     }
 
+    @Test mutating func otherTenantsPauseAllButUrgentJobs() {
+        let build = add(.rollups)!
+        tick()
+        queue.isMachineBusy = true
+        add(.check)
+        add(.resultRefresh, urgent: true)
+        let (paused, isBuildPaused) = (tick(ms: 20_000), queue.mustPause(build.ticket))
+        queue.isMachineBusy = false
+        let resumed = tick()
+        #expect(paused == [.resultRefresh] && isBuildPaused && resumed == [.check])
+    }
+
     @Test mutating func buildsLeaveThreadsToShortAndUrgentJobs() {
         for owner in 0..<2 { for kind in [JobKind.rollups, .storedSubquery] { add(kind, owner: owner) } }
         let builds = tick()

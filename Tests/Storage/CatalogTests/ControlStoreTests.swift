@@ -20,6 +20,7 @@ final class Folder {
         var tenant = TenantRecord(name: "acme")
         tenant.memoryBytes = 2 << 30
         tenant.queue = 0
+        (tenant.autoSuspendMS, tenant.resumeWaitMS) = (300_000, 0)
         tenant.connections = 3
         tenant.places = TenantPlaces()
         tenant.places?.folders = ["/srv/acme"]
@@ -67,8 +68,27 @@ final class Folder {
             + state.datasets.values.map { .dataset($0) } + state.epochs.map { .epoch($0) }
             + state.settings.map { .setting(name: $0, value: $1) }
         #expect(Set(found) == Set(Self.records))
+        let tenants = state.epochs.map(\.tenant)
+        #expect(try store.load(.definitions).epochs.isEmpty && !tenants.isEmpty)
+        #expect(try store.load(ControlScope(tenantsWithoutEpochs: tenants)).epochs.isEmpty)
+        #expect(try store.load(ControlScope(tenantsWithoutEpochs: ["other"])) == state)
         try store.commit(Self.records.map { .delete($0.key) })
         #expect(try store.load().epochs.isEmpty)
+    }
+
+    @Test func aTenantsRecordsAreLoadedAlone() throws {
+        let folder = try Folder()
+        let store = try SQLiteControlStore(directory: folder.path)
+        let names = ["a", "a/b", "ab", "ä"]
+        for name in names {
+            let dataset = DatasetRecord(
+                spec: DatasetSpec(tenant: name, name: "ü", source: ["c", "t"]), createdMicros: 1)
+            try store.commit([.put(.dataset(dataset)), .put(.setting(name: "\(name).\u{10FFFF}", value: name))])
+        }
+        for name in names {
+            let state = try store.load(ControlScope(tenant: name, settings: ["\(name)."]))
+            #expect(state.datasets.keys.map(\.tenant) == [name] && Array(state.settings.values) == [name])
+        }
     }
 
     @Test func oneProcessADirectory() throws {

@@ -8,7 +8,13 @@ import { Sender, senderText } from "./performance/statements";
 
 type Limits = Record<"memory_bytes" | "concurrency" | "connections" | "max_datasets" | "max_epochs", number | null>;
 type Use = Record<"datasets" | "epochs" | "bytes" | "sessions", number>;
-interface Tenant extends Limits, Use { name: string }
+interface Tenant extends Limits, Use {
+  name: string;
+  state: string;
+  kept_awake_by: string | null;
+  process_memory_bytes: number | null;
+  cpu_time_ms: number | null;
+}
 
 interface LoggedQuery extends Sender {
   session: number;
@@ -126,8 +132,16 @@ export function TenantsPage() {
         "99th percentile": percentile(queries, 99),
       }} />
       <Card title="Tenants">
-        <Table rows={tenants} numeric={["Data", "p50", "p95", "p99"]} columns={{
+        <Table rows={tenants} numeric={["Memory", "CPU time", "Data", "p50", "p95", "p99"]} columns={{
           Tenant: (row) => <strong>{row.name}</strong>,
+          State: (row) => (
+            <>
+              <State state={row.state.toUpperCase()} />
+              {row.kept_awake_by && <span className="muted"> for {row.kept_awake_by}</span>}
+            </>
+          ),
+          Memory: (row) => bytes(row.process_memory_bytes),
+          "CPU time": (row) => duration(row.cpu_time_ms),
           "Peak query memory": (row) => <Usage used={peakMemory(row)} limit={row.memory_bytes} format={bytes} />,
           Running: (row) => <Usage used={running(queriesOf(row)).length} limit={row.concurrency} format={count} />,
           Sessions: (row) => <Usage used={row.sessions} limit={row.connections} format={count} />,

@@ -17,7 +17,7 @@ enum TenantsBench {
     }
 
     /// One session that repeats its work until it is stopped. Only its own thread uses the connection.
-    private final class Neighbour: @unchecked Sendable {
+    final class Neighbour: @unchecked Sendable {
         private let connection: PostgresConnection
         private let work: (PostgresConnection) throws -> Void
         private let state = Lock((isStopped: false, rounds: 0, failure: String?.none))

@@ -37,13 +37,26 @@ final class ChildProcess {
     /// With all its descendants, running or ended: tenants' processes, loaders, etcd.
     var processorSecondsWithChildren: Double { Self.secondsWithChildren(of: "\(id)") }
 
-    private static func secondsWithChildren(of process: String) -> Double {
+    /// The sum of a field of /proc/PID/status over it and its running descendants.
+    func sumWithChildren(of field: String) -> Int {
+        var (sum, left): (Int, [String]) = (0, ["\(id)"])
+        while let process = left.popLast() {
+            sum += Self.number(field, of: process)
+            left += Self.children(of: process).map(String.init)
+        }
+        return sum
+    }
+
+    private static func children(of process: String) -> [Substring] {
         let threads = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(process)/task")) ?? []
-        let children = threads.flatMap { thread in
+        return threads.flatMap { thread in
             let path = "/proc/\(process)/task/\(thread)/children"
             return ((try? String(contentsOfFile: path, encoding: .utf8)) ?? "").split(whereSeparator: \.isWhitespace)
         }
-        return children.reduce(seconds(of: process, includesEndedChildren: true)) {
+    }
+
+    private static func secondsWithChildren(of process: String) -> Double {
+        children(of: process).reduce(seconds(of: process, includesEndedChildren: true)) {
             $0 + secondsWithChildren(of: String($1))
         }
     }
@@ -55,10 +68,12 @@ final class ChildProcess {
             / Double(sysconf(Int32(_SC_CLK_TCK)))
     }
 
-    private func bytes(_ field: String) -> Int {
-        let text = (try? String(contentsOfFile: "/proc/\(id)/status", encoding: .utf8)) ?? ""
+    private func bytes(_ field: String) -> Int { Self.number(field, of: "\(id)") * 1024 }
+
+    private static func number(_ field: String, of process: String) -> Int {
+        let text = (try? String(contentsOfFile: "/proc/\(process)/status", encoding: .utf8)) ?? ""
         guard let line = text.split(separator: "\n").first(where: { $0.hasPrefix(field) }) else { return 0 }
-        return (line.split(separator: " ").compactMap { Int($0) }.first ?? 0) * 1024
+        return line.split(whereSeparator: \.isWhitespace).compactMap { Int($0) }.first ?? 0
     }
 
     /// Runs to its end and gives its output.

@@ -57,7 +57,7 @@ final class ArchiveKeeper: Sendable {
         for tenant in parts.principals.tenants {
             let record = service.homes?.view.map.homes[tenant.name]
             guard parts.serves(tenant.name) else {
-                if record?.isForgotten == true { parts.processes?.keepRunning(tenant.name) }
+                if record?.isForgotten == true { parts.processes?.keepRunning(tenant.name, evenIfSuspended: true) }
                 beginProcess(of: tenant.name)
                 continue
             }

@@ -61,7 +61,10 @@ package final class WorkerLinks: Sendable {
         guard kind != "standby" || !isLeaving.withLock({ $0 }) else {
             throw LeibrixError(.shuttingDown, "the worker is shutting down")
         }
-        if let process = try await process(for: request) { return try await pass(link, request, to: process) }
+        if let lease = try await lease(for: request) {
+            defer { extendLifetime(lease) }
+            return try await pass(link, request, to: lease.process)
+        }
         if let kind = kind.flatMap(ReplicaRequest.init(rawValue:)) {
             return try await link.reply(try await replicas.answer(kind, request))
         }
@@ -84,14 +87,16 @@ package final class WorkerLinks: Sendable {
     }
 
     /// The tenant's process that serves a request; nil for this process.
-    private func process(for request: JSON) async throws(LeibrixError) -> TenantProcess? {
+    private func lease(for request: JSON) async throws(LeibrixError) -> TenantLease? {
         let user = request["record"]?["user"]?.string.flatMap { parts.principals.user($0) ?? Visitor.user($0) }
         let named = request["tenant"] ?? request["versions"]?.array?.first?["tenant"]
         guard let processes = parts.processes, let tenant = user?.tenant ?? named?.string else { return nil }
         // A process that does not run has no rows to show, views to update or sessions to end.
-        if ["rows", "views", "ping", "signal"].contains(request["kind"]?.string) { return processes.running(tenant) }
-        if ReplicaRequest(rawValue: request["kind"]?.string ?? "") != nil { return processes.running(tenant) }
-        return try await processes.process(of: tenant)
+        let kind: String = request["kind"]?.string ?? ""
+        if ["rows", "views", "ping", "signal"].contains(kind) || ReplicaRequest(rawValue: kind) != nil {
+            return processes.running(tenant)?.lease(isForClient: false)
+        }
+        return try await processes.lease(of: tenant)
     }
 
     /// A plain connection is given away. Under TLS the cipher stays here, and plain bytes are relayed.

@@ -21,6 +21,8 @@ package final class WorkerTenants: Sendable {
         /// Its last process hung, and no new one has reported yet.
         var isStalled = false
         var sentAssignments: [String: DatasetAssignment] = [:]
+        /// While it is suspended: the datasets that were assigned to it. Its holdings stay, since a login resumes it.
+        var suspendedWith: Set<String>?
     }
 
     package static let signOfLifeMS = 1_000
@@ -64,6 +66,7 @@ package final class WorkerTenants: Sendable {
             entries[process.tenant, default: Entry()].process = process
             entries[process.tenant]?.sentAssignments = [:]
             entries[process.tenant]?.unanswered = 0
+            entries[process.tenant]?.suspendedWith = nil
             feed.subscribe(process.tenant) { process.tell("cluster.view", $0) }
         }
         sendAssignments()
@@ -73,8 +76,37 @@ package final class WorkerTenants: Sendable {
     func detach(_ process: TenantProcess) {
         entries.withLock { entries in
             guard let entry = entries[process.tenant], entry.process === process else { return }
-            entries[process.tenant] = Entry(holdings: entry.holdings.unserved, isStalled: entry.isStalled)
+            if entry.suspendedWith == nil {
+                entries[process.tenant] = Entry(holdings: entry.holdings.unserved, isStalled: entry.isStalled)
+            } else {
+                entries[process.tenant]?.process = nil
+            }
             feed.unsubscribe(process.tenant)
+        }
+    }
+
+    func assigned(_ tenant: String) -> Set<String> { Self.held(store.assignments[tenant]) }
+
+    private static func held(_ assignments: [String: DatasetAssignment]?) -> Set<String> {
+        Set((assignments ?? [:]).filter(\.value.isHeld).keys)
+    }
+
+    func holdings(of tenant: String) -> JSON? { entries.withLock { $0[tenant]?.holdings }?.json }
+
+    func suspend(_ tenant: String, _ summary: Suspension.Summary) {
+        let holdings = Holdings(json: summary.holdings, of: tenant)
+        entries.withLock { entries in
+            entries[tenant, default: Entry()].suspendedWith = summary.assigned
+            entries[tenant]?.holdings = holdings
+            entries[tenant]?.hasReported = true
+        }
+    }
+
+    /// After an attempt to resume it, which may have failed before there was a process.
+    func endSuspension(of tenant: String) {
+        entries.withLock { entries in
+            guard let entry = entries[tenant], entry.suspendedWith != nil else { return }
+            entries[tenant] = Entry(holdings: entry.holdings.unserved)
         }
     }
 
@@ -148,7 +180,8 @@ package final class WorkerTenants: Sendable {
 
     /// Starts the processes of tenants that have anything here, or are to.
     package func startNeeded(_ processes: TenantProcesses) {
-        var tenants = Set(store.assignments.filter { $1.values.contains(where: \.isHeld) }.keys)
+        let assignments: [String: [String: DatasetAssignment]] = store.assignments
+        var tenants = Set(assignments.filter { $1.values.contains(where: \.isHeld) }.keys)
         tenants.formUnion(holdings.flatMap(\.copies.keys))
         tenants.formUnion(processes.resources.datasetBytesHeld.keys)
         tenants.formUnion(holdings.flatMap(\.parts.keys).map(\.tenant))
@@ -156,7 +189,25 @@ package final class WorkerTenants: Sendable {
         tenants.formUnion(view.homes.filter { $0.record.workers.contains(store.name) }.map(\.home.tenant))
         tenants.formUnion(view.map.wanted.filter { $0.value == store.name }.keys.map(\.tenant))
         needed.withLock { $0 = tenants }
-        for tenant in tenants { processes.keepRunning(tenant) }
+        let suspended: [String: Set<String>] = entries.withLock { $0.compactMapValues(\.suspendedWith) }
+        for tenant in tenants where suspended[tenant] == nil { processes.keepRunning(tenant) }
+        guard view.isKnown, !suspended.isEmpty else { return }
+        let homes: [HomeID] =
+            view.homes.filter { $0.record.workers.contains(store.name) }.map(\.home)
+            + view.map.wanted.filter { $0.value == store.name && $0.key.part != nil }.keys
+        let withHomes = Set(homes.map(\.tenant))
+        for (tenant, before) in suspended {
+            // A copy that has merely fallen behind catches up when a client comes. Otherwise replicas of a source that
+            // keeps changing would wake each other for ever.
+            let published: [TenantName: String?] = entries.withLock { $0[tenant]?.holdings.published } ?? [:]
+            let isLastCopy: Bool = before.contains { name in
+                let dataset = TenantName(tenant, name)
+                guard let ready = assignments[tenant]?[name], ready.token > 0 else { return false }
+                return published[dataset] != .some(ready.mark) && view.holders(of: dataset).isEmpty
+            }
+            guard Self.held(assignments[tenant]) != before || withHomes.contains(tenant) || isLastCopy else { continue }
+            processes.keepRunning(tenant, evenIfSuspended: true)
+        }
     }
 
     /// How many of those that `startNeeded` found have not reported yet.

@@ -1,7 +1,7 @@
 internal import Platform
 internal import ServerConfiguration
 
-/// Starts the tenants that a server needs from the beginning, as many at a time as there are processors. Started all at
+/// Starts tenants' processes, as many at a time as there are processors. Started all at
 /// once, each would be as late as the last.
 final class StartupQueue: Sendable {
     /// A start that takes longer goes on beside the next ones.
@@ -12,6 +12,18 @@ final class StartupQueue: Sendable {
 
     /// Those that wait for their turn, or have neither started nor failed yet.
     var count: Int { unfinished.withLock { $0 } }
+
+    /// Blocks until it is the caller's turn. Returns the function that ends it.
+    func awaitTurn() -> @Sendable () -> Void {
+        let given = Doorbell()
+        let end = Lock<Callback<@Sendable () -> Void>?>(nil)
+        add { ended in
+            end.withLock { $0 = Callback(ended) }
+            given.ring()
+        }
+        given.wait()
+        return end.withLock { $0 }?.call ?? {}
+    }
 
     /// `start` returns at once, and calls its argument when the start has ended.
     func add(_ start: @escaping @Sendable (_ ended: @escaping @Sendable () -> Void) -> Void) {

@@ -1,14 +1,16 @@
 // One tenant's process, as the server sees it.
 //
-//   server -> process   start, stop, alter, rows, drop, roles (calls); connection, end, principals (notes)
-//   process -> server   store.., principals.., roles, budget, enforcement, archive.role (calls); closed, report (notes)
+//   server -> process   start, stop, suspend, alter, rows, drop, roles (calls);
+//                       usage, connection, end, principals, budget, threads (notes)
+//   process -> server   store.., principals.., roles, budget, enforcement, archive.role, load.begin (calls);
+//                       closed, report, load.end (notes)
 //
 // On a worker there are more: see `WorkerTenants`.
 //
 // The server keeps a descriptor of each connection that it gives away: should the process end, its clients are told so before they are cut off.
 package import Base
-package import Catalog
-package import Columnar
+internal import Catalog
+internal import Columnar
 internal import Confinement
 internal import ControlStore
 internal import Coordination
@@ -23,7 +25,7 @@ internal import Session
 internal import StreamHost
 internal import Workspace
 
-package final class TenantProcess: ConnectionTaker {
+package final class TenantProcess: Sendable {
     private struct Held {
         let kept: KeptConnection
         let key: CancelKey
@@ -39,7 +41,13 @@ package final class TenantProcess: ConnectionTaker {
         /// Why it was ended, where that is not its own fault.
         var reason: String?
         var report = TenantReport()
+        var counts: [String: TenantReport.Count] = [:]
         var hasReported = false
+        var leases: Int = 0
+        /// It is being asked to suspend, and gets no lease unless it refuses.
+        var isSuspending: Bool = false
+        /// When it was last needed by a client. Other workers' questions do not count.
+        var neededNanos: UInt64 = 0
         /// When a connection came or went.
         var usedNanos: UInt64 = 0
     }
@@ -73,12 +81,15 @@ package final class TenantProcess: ConnectionTaker {
             principals, tenant: start.tenant,
             settings: StreamHost.keyPrefix(start.tenant), SavedItems.keyPrefix(start.tenant),
             LastDatasetID.setting(tenant: ControlKey.part(start.tenant)))
+        let (usage, descriptor) = try ProcessUsage.makeShared()
+        let page = PassedDescriptor(taking: descriptor)
         let environment = ChildEnvironment.tenant + ChildEnvironment.backtrace
         child = try ChildProcess(program, ["tenant", start.tenant], environment: environment + ["LEIBRIX_LINK=\(ChildProcess.linkDescriptor)"])
         link = CallLink(child.link, name: "tenant", workers: Self.callsMax)
         let (link, share) = (link, share)
         let follower = principals.follow { link.tell("principals", share.note($0, $1)) }
-        supervisor.spawned(self)
+        link.tell("usage", carrying: page)
+        supervisor.spawned(self, usage)
         reader.start { [self] in
             link.serve(
                 answer: { (name, argument, _) throws(LeibrixError) in
@@ -98,7 +109,8 @@ package final class TenantProcess: ConnectionTaker {
                 .shuttingDown, "the process of tenant \"\(tenant)\" has ended while it started (\(child.outcome()))", hint: "The server's log tells more.",
                 sqlState: "57P02")
         }
-        state.withLock { $0.usedNanos = Clock.system.monotonicNanos() }
+        let now: UInt64 = Clock.system.monotonicNanos()
+        state.withLock { ($0.usedNanos, $0.neededNanos) = (now, now) }
     }
 
     package var processID: Int32 { child.processID }
@@ -106,10 +118,27 @@ package final class TenantProcess: ConnectionTaker {
     var isAsked: Bool { state.withLock { $0.isAsked } }
     package var report: TenantReport { state.withLock { $0.report } }
 
+    var counts: [TenantReport.Count] { state.withLock { Array($0.counts.values) } }
+    var isSuspending: Bool { state.withLock { $0.isSuspending && !$0.isOver } }
+    var hasConnections: Bool { state.withLock { !$0.connections.isEmpty } }
+
     /// How it ended. Blocks until it has.
     var outcome: String { child.outcome() }
 
     // MARK: Connections
+
+    /// nil if it is ending, or may be about to.
+    func lease(isForClient: Bool) -> TenantLease? {
+        let isGiven: Bool = state.withLock { state in
+            guard !state.isOver, !state.isSuspending else { return false }
+            state.leases += 1
+            if isForClient { state.neededNanos = Clock.system.monotonicNanos() }
+            return true
+        }
+        return isGiven ? TenantLease(self) : nil
+    }
+
+    func endLease() { state.withLock { $0.leases -= 1 } }
 
     package func take(
         _ record: ConnectionRecord, _ descriptor: Int32, farewell: @escaping @Sendable (LeibrixError) -> [UInt8]
@@ -128,7 +157,9 @@ package final class TenantProcess: ConnectionTaker {
             link.tell("end", ["session": .integer(Int64(key.processID)), "what": .string(end.rawValue)])
         }
         let isTaken = state.withLock { state in
-            guard !state.isOver else { return false }
+            guard !state.isOver, Invariant.holds(!state.isSuspending, "a lease keeps a tenant awake") else {
+                return false
+            }
             state.connections[key.processID] = Held(kept: kept, key: key, farewell: farewell)
             state.usedNanos = Clock.system.monotonicNanos()
             return true
@@ -154,6 +185,7 @@ package final class TenantProcess: ConnectionTaker {
             guard let number = argument.integer else { return }
             let held = state.withLock { state in
                 state.usedNanos = Clock.system.monotonicNanos()
+                state.neededNanos = state.usedNanos
                 return state.connections.removeValue(forKey: Int32(truncatingIfNeeded: number))
             }
             guard let held else { return }
@@ -161,11 +193,12 @@ package final class TenantProcess: ConnectionTaker {
             home.release(held.key)
         case "report":
             let report = TenantReport(json: argument)
-            let before = state.withLock { state in
-                defer { (state.report, state.hasReported) = (report, true) }
-                return state.report
+            let before: [TenantReport.Count?] = state.withLock { state in
+                (state.report, state.hasReported) = (report, true)
+                return report.counts.map { state.counts.updateValue($0, forKey: $0.key) }
             }
-            supervisor.reported(report, since: before)
+            for (count, earlier) in zip(report.counts, before) { supervisor.reported(count, since: earlier) }
+        case "load.end": supervisor.resources.share.endLoad(Int(argument.integer ?? 0), process: processID)
         default: supervisor.worker?.hear(name, argument, from: self)
         }
     }
@@ -187,9 +220,9 @@ package final class TenantProcess: ConnectionTaker {
 
     // MARK: What the server asks
 
-    /// Rows of a system table; none from a process that does not answer.
-    package func rows(of table: SystemTable) -> [[Value]] {
-        (try? link.call("rows", .string(table.name), milliseconds: Self.rowsMS)).map { table.rows(coded: $0) } ?? []
+    /// Rows of a system table; nil from a process that does not answer.
+    func rows(of table: SystemTable) -> [[Value]]? {
+        (try? link.call("rows", .string(table.name), milliseconds: Self.rowsMS)).map { table.rows(coded: $0) }
     }
 
     package func call(_ name: String, _ argument: JSON = .null, milliseconds: Int? = nil) throws(LeibrixError) -> JSON {
@@ -224,10 +257,53 @@ package final class TenantProcess: ConnectionTaker {
     /// Whether nobody needs it: nothing is in it, and nobody has been there for so long. It takes nobody any more then.
     func retires(idleNanos: UInt64) -> Bool {
         state.withLock { state in
-            let isIdle = state.hasReported && state.report.isEmpty && state.connections.isEmpty && Clock.system.monotonicNanos() &- state.usedNanos >= idleNanos
+            let isIdle =
+                state.hasReported && state.report.isEmpty && state.connections.isEmpty
+                && state.leases == 0 && !state.isSuspending
+                && Clock.system.monotonicNanos() &- state.usedNanos >= idleNanos
             if isIdle { (state.isOver, state.isAsked) = (true, true) }
             return isIdle
         }
+    }
+
+    // MARK: Suspension
+
+    /// For how long no client has needed it; nil while one does, or its last report had a reason to stay awake.
+    var idleNanos: UInt64? { state.withLock { Self.idleNanos($0) } }
+
+    private static func idleNanos(_ state: State) -> UInt64? {
+        guard state.hasReported, state.report.keptAwakeBy.isEmpty, state.connections.isEmpty, state.leases == 0,
+            !state.isOver, !state.isSuspending
+        else { return nil }
+        return Clock.system.monotonicNanos() &- state.neededNanos
+    }
+
+    /// Returns whether it has been idle for so long. Then nobody gets a lease, and `suspend` must follow.
+    func beginSuspension(idleNanos: UInt64) -> Bool {
+        state.withLock { state in
+            guard let idle = Self.idleNanos(state), idle >= idleNanos else { return false }
+            state.isSuspending = true
+            return true
+        }
+    }
+
+    /// Has it close everything, and returns its answer; `endSuspended` must follow. Returns nil if it has work after
+    /// all, and goes on, or if it has failed, and is ended like one that has crashed. Blocks.
+    func suspend() -> JSON? {
+        guard let answer = try? link.call("suspend", milliseconds: Self.lastWritesMS) else {
+            state.withLock { $0.isOver = true }
+            child.end()
+            return nil
+        }
+        // Its report with the reason has come before the answer.
+        state.withLock { if answer.isNull { $0.isSuspending = false } else { $0.isAsked = true } }
+        return answer.isNull ? nil : answer
+    }
+
+    /// Blocks.
+    func endSuspended() {
+        state.withLock { $0.isOver = true }
+        child.end()
     }
 
     /// Lets statements finish for so long, writes the logs' last bytes, and ends it. Blocks.

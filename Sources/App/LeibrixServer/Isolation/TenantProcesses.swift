@@ -1,11 +1,11 @@
 // The processes of tenants that have one of their own: started when first asked, and again when they have ended with work left to do; given up when nobody
-// needs them. Each tenant's are started by a thread of the tenant's, one after the other, so that one that does not start keeps nobody else waiting.
+// needs them, or suspended. Each tenant's are started by a thread of the tenant's, one after the other, so that one that does not start keeps nobody else waiting.
 internal import Backoff
 package import Base
-package import Catalog
+internal import Catalog
 internal import ClusterStore
-package import Columnar
 internal import ControlStore
+internal import DatasetEngine
 internal import Doorway
 internal import ExternalAccess
 internal import Platform
@@ -23,7 +23,8 @@ extension SQLiteControlStore: DirectoryOwner {}
 extension WorkerStore: DirectoryOwner {}
 
 package final class TenantProcesses: Sendable {
-    private final class Slot: Sendable {
+    final class Slot: Sendable {
+        /// Starts and suspensions of one tenant never overlap.
         let starts = BlockingPool(name: "tenant-start", threads: 1)
         /// Waits where a process has ended time after time.
         let pauses = BlockingPool(name: "tenant-pause", threads: 1)
@@ -31,6 +32,10 @@ package final class TenantProcesses: Sendable {
 
         struct State {
             var process: TenantProcess?
+            /// It is kept until the next process serves, so that system tables have the tenant's rows meanwhile.
+            var suspension: Suspension?
+            /// Of its earlier processes, up to their suspensions.
+            var cpuMS: Int = 0
             var isGone = false
             /// Ends in a row, each soon after its start.
             var failures = 0
@@ -54,9 +59,9 @@ package final class TenantProcesses: Sendable {
     private static let takeoverMS = 3_000
     private static let alterMS = 10_000
 
-    private let configuration: Configuration
+    let configuration: Configuration
     private let isolation: TenantIsolation
-    private let principals: PrincipalDirectory
+    let principals: PrincipalDirectory
     private let store: any DirectoryOwner
     private let rules: PlaceRules
     private let home: SQLServer
@@ -65,9 +70,15 @@ package final class TenantProcesses: Sendable {
     package let worker: WorkerTenants?
     private let crashes: Counter
     let startup = StartupQueue()
-    private let slots = Lock<[String: Slot]>([:])
+    private let resumes = StartupQueue()
+    let slots = Lock<[String: Slot]>([:])
+    /// Those that have a process, so that suspended tenants cost nothing in `look`.
+    private let awake = Lock<[String: Slot]>([:])
+    /// The spare dataset memory at which the processes were last told to ask for their budgets.
+    private let announcedSpareBytes = Lock<Int64>(0)
+    let suspensions: Counter
     private let isClosed = Lock(false)
-    private let ticker = Lock<Ticker?>(nil)
+    private let timer = Lock<DemandTimer?>(nil)
     private let objectNaming = Lock<Callback<@Sendable (String) -> String?>?>(nil)
 
     init(
@@ -84,6 +95,9 @@ package final class TenantProcesses: Sendable {
         self.resources = resources
         self.worker = worker
         crashes = home.metrics.counter("leibrix_tenant_crashes_total", "Tenants' processes that ended unexpectedly.")
+        suspensions = home.metrics.counter("leibrix_tenant_suspensions_total", "Times that a tenant was suspended.")
+        recoverSuspensions()
+        resources.setStatusSource { [weak self] in self?.status(of: $0) ?? TenantStatus(.stopped) }
     }
 
     func serves(_ tenant: String) -> Bool { isolation.applies(to: tenant) }
@@ -93,7 +107,7 @@ package final class TenantProcesses: Sendable {
         objectNaming.withLock { $0 = Callback(find) }
     }
 
-    private func slot(_ tenant: String) -> Slot {
+    func slot(_ tenant: String) -> Slot {
         slots.withLock { slots in
             if let slot = slots[tenant] { return slot }
             let slot = Slot()
@@ -104,7 +118,7 @@ package final class TenantProcesses: Sendable {
 
     /// Those that run.
     package var running: [TenantProcess] {
-        slots.withLock { Array($0.values) }.compactMap(\.process).filter { !$0.isOver }
+        awake.withLock { Array($0.values) }.compactMap(\.process).filter { !$0.isOver }
     }
     package func running(_ tenant: String) -> TenantProcess? {
         slots.withLock { $0[tenant] }?.process.flatMap { $0.isOver ? nil : $0 }
@@ -112,28 +126,38 @@ package final class TenantProcesses: Sendable {
 
     // MARK: Starting
 
-    /// nil for a tenant that this process serves. Throws what starting it throws.
-    func process(of tenant: String) async throws(LeibrixError) -> TenantProcess? {
+    /// Starts the process unless it runs. nil for a tenant that this process serves. Throws what starting it throws.
+    func lease(of tenant: String) async throws(LeibrixError) -> TenantLease? {
         guard serves(tenant) else { return nil }
-        if let running = running(tenant) { return running }
+        if let lease = running(tenant)?.lease(isForClient: true) { return lease }
         let slot = slot(tenant)
-        return try await slot.starts.run { [self] () throws(LeibrixError) in try start(tenant, slot) }
+        return try await slot.starts.run { [self] () throws(LeibrixError) in try leaseStarting(tenant, slot) }
     }
 
-    /// As `process(of:)`. Blocks.
-    package func open(_ tenant: String) throws(LeibrixError) -> TenantProcess {
-        if let running = running(tenant) { return running }
+    /// As `lease(of:)`. Blocks.
+    private func open(_ tenant: String) throws(LeibrixError) -> TenantLease {
+        if let lease = running(tenant)?.lease(isForClient: true) { return lease }
         let slot = slot(tenant)
         let done = Doorbell()
-        let result = Lock<Result<TenantProcess, LeibrixError>?>(nil)
+        let result = Lock<Result<TenantLease, LeibrixError>?>(nil)
         slot.starts.start { [self] in
-            let outcome = Self.caught { () throws(LeibrixError) in try start(tenant, slot) }
+            let outcome = Self.caught { () throws(LeibrixError) in try leaseStarting(tenant, slot) }
             result.withLock { $0 = outcome }
             done.ring()
         }
         done.wait()
-        guard let outcome = result.withLock({ $0 }) else { throw LeibrixError(.internal, "a tenant's process was not started") }
+        guard let outcome = result.withLock({ $0.take() }) else {
+            throw LeibrixError(.internal, "a tenant's process was not started")
+        }
         return try outcome.get()
+    }
+
+    /// On the slot's thread, where no suspension can begin.
+    private func leaseStarting(_ tenant: String, _ slot: Slot) throws(LeibrixError) -> TenantLease {
+        // An empty tenant may be given up at any time.
+        for _ in 0..<2 { if let lease = try start(tenant, slot).lease(isForClient: true) { return lease } }
+        throw LeibrixError(
+            .shuttingDown, "the process of tenant \"\(tenant)\" has ended", hint: "Connect again.", sqlState: "57P02")
     }
 
     private static func caught<T>(_ body: () throws(LeibrixError) -> T) -> Result<T, LeibrixError> {
@@ -151,26 +175,52 @@ package final class TenantProcesses: Sendable {
             // Its files are the next one's once it is gone for good.
             stop(process, deadlineMS: 0)
         }
-        watch()
+        let suspension: Suspension? = slot.state.withLock { $0.suspension }?.loaded
+        var endTurn: @Sendable () -> Void = {}
+        if suspension != nil { endTurn = resumes.awaitTurn() }
+        defer { endTurn() }
         let begun = Clock.system.monotonicNanos()
-        var start = TenantStart(tenant, configuration, grants: rules.grants(of: tenant))
-        start.clusterSecret = worker?.secret
-        let made = try TenantProcess(
-            start, program: program, lock: try store.shareLock(), home: home, principals, supervisor: self)
-        slot.state.withLock { state in
-            state.process = made.isOver ? nil : made
-            state.startedNanos = begun
+        slot.state.withLock { $0.suspension = suspension }
+        try suspension?.remove()
+        defer {
+            slot.state.withLock { $0.suspension = nil }
+            if suspension != nil { worker?.endSuspension(of: tenant) }
         }
+        let made = try TenantProcess(
+            startMessage(tenant, after: suspension), program: program, lock: try store.shareLock(), home: home,
+            principals, supervisor: self)
+        let isWanted: Bool = slot.state.withLock { state in
+            state.process = made.isOver || state.isGone ? nil : made
+            state.startedNanos = begun
+            return !state.isGone
+        }
+        if isWanted { awake.withLock { $0[tenant] = slot } } else { stop(made, deadlineMS: 0) }
         let elapsed = (Clock.system.monotonicNanos() - begun) / 1_000_000
-        Log.info("tenant.started", .text("tenant", tenant), .number("process", made.processID), .number("elapsed_ms", elapsed))
+        Log.info(
+            suspension == nil ? "tenant.started" : "tenant.resumed", .text("tenant", tenant),
+            .number("process", made.processID), .number("elapsed_ms", elapsed))
         return made
     }
 
+    private func startMessage(_ tenant: String, after suspension: Suspension?) -> TenantStart {
+        var start = TenantStart(tenant, configuration, grants: rules.grants(of: tenant))
+        start.clusterSecret = worker?.secret
+        let record: TenantRecord? = principals.tenant(tenant)
+        // Also without a suspension: a crash may have interrupted a resume before its refreshes had ended.
+        guard suspension != nil || record?.autoSuspendMS != nil else { return start }
+        start.configuration.features.resume = DatasetResume(
+            confirmedMicros: suspension?.summary.confirmedMicros ?? [:],
+            waitMS: record?.resumeWaitMS ?? TenantRecord.defaultResumeWaitMS)
+        return start
+    }
+
     /// Before the process is told to start, so that all its threads and loaders inherit the limits.
-    func spawned(_ process: TenantProcess) {
+    func spawned(_ process: TenantProcess, _ usage: ProcessUsage) {
         let quota = resources.quota(of: principals.tenant(process.tenant))
         resources.governor.add(process.tenant, process: process.processID, quota)
+        resources.share.add(process: process.processID, usage) { process.tell("threads") }
         worker?.attach(process)
+        watch()
     }
 
     private func stop(_ process: TenantProcess, deadlineMS: Int) {
@@ -182,6 +232,7 @@ package final class TenantProcesses: Sendable {
     func ended(_ process: TenantProcess) {
         // Read first: whoever starts its successor stops it once more.
         let isAsked = process.isAsked
+        resources.share.remove(process: process.processID)
         let outcome = process.outcome
         let hasHung = worker?.stalled.contains(process.tenant) ?? false
         worker?.detach(process)
@@ -190,12 +241,13 @@ package final class TenantProcesses: Sendable {
         let pauseMS = slot.state.withLock { state -> Int? in
             guard state.process === process, !state.isGone else { return nil }
             state.process = nil
+            guard !isAsked else { return nil }
             let lived = Clock.system.monotonicNanos() &- state.startedNanos
             state.failures = lived > Self.healthyNanos ? 0 : state.failures + 1
             let pauseMS = state.failures < 2 ? 0 : Backoff(500...Self.pauseMaxMS).wait(doublings: state.failures)
             return hasHung ? max(pauseMS, Self.takeoverMS) : pauseMS
         }
-        guard let pauseMS, !isAsked, !isClosed.withLock({ $0 }) else { return }
+        guard let pauseMS, !isClosed.withLock({ $0 }) else { return }
         Log.error("tenant.ended", .text("tenant", process.tenant), .number("process", process.processID), .text("outcome", outcome))
         crashes.add()
         slot.state.withLock { $0.restartNanos = Clock.system.monotonicNanos() + UInt64(pauseMS) * 1_000_000 }
@@ -217,19 +269,22 @@ package final class TenantProcesses: Sendable {
         }
     }
 
-    /// As `begin`, when it is its turn. A client of the tenant does not wait for that.
+    /// As `begin`, when it is its turn. A client of the tenant does not wait for that. A suspended one stays so.
     func beginInTurn(_ tenant: String) {
+        guard suspension(of: tenant) == nil else { return }
         startup.add { [self] ended in
             if isClosed.withLock({ $0 }) { ended() } else { begin(tenant, ended: ended) }
         }
     }
 
     /// Starts it unless it runs, is starting, or has failed a moment ago.
-    func keepRunning(_ tenant: String) {
+    func keepRunning(_ tenant: String, evenIfSuspended: Bool = false) {
         guard principals.tenant(tenant) != nil, serves(tenant) else { return }
         let now = Clock.system.monotonicNanos()
         let isDue = slot(tenant).state.withLock { state in
-            guard state.process == nil, state.restartNanos <= now else { return false }
+            guard state.process == nil, state.restartNanos <= now, state.suspension == nil || evenIfSuspended else {
+                return false
+            }
             state.restartNanos = now + Self.idleNanos
             return true
         }
@@ -237,18 +292,22 @@ package final class TenantProcesses: Sendable {
     }
 
     private func watch() {
-        ticker.withLock { ticker in
-            if ticker == nil { ticker = Ticker(name: "look-at-tenants", milliseconds: Self.lookMS) { [weak self] in self?.look() } }
+        let look: DemandTimer.Body = { [weak self] in
+            self?.look()
+            return self?.resources.share.isShared == true ? Self.lookMS : nil
         }
+        timer.withLock { timer in
+            if timer == nil { timer = DemandTimer(name: "look-at-tenants", periodMS: Self.lookMS, body: look) }
+            return timer
+        }?.noteWork()
     }
 
     // MARK: What processes say
 
     /// Adds to the server's metrics.
-    package func reported(_ report: TenantReport, since before: TenantReport) {
-        let known = Dictionary(before.counts.map { ($0.key, $0) }) { $1 }
+    func reported(_ count: TenantReport.Count, since before: TenantReport.Count?) {
         // The server has counted the session when it let the client in.
-        for count in report.counts where count.name != "leibrix_sessions_opened_total" { home.metrics.add(count, since: known[count.key]) }
+        if count.name != "leibrix_sessions_opened_total" { home.metrics.add(count, since: before) }
     }
 
     package func answer(_ name: String, _ argument: JSON, from process: TenantProcess) throws(LeibrixError) -> JSON {
@@ -260,6 +319,7 @@ package final class TenantProcesses: Sendable {
         let tenant = principals.tenant(process.tenant) ?? TenantRecord(name: process.tenant)
         switch name {
         case "roles": return .optional(argument.string.flatMap { role in objectNaming.withLock { $0 }?.call(role) })
+        case "load.begin": return .integer(Int64(resources.share.awaitLoadTurn(process: process.processID)))
         case "enforcement": return resources.enforcement(of: tenant)
         case ArchiveRole.call: return try ArchiveRole.answer(configuration.integrations.archive)
         case "budget":
@@ -274,14 +334,24 @@ package final class TenantProcesses: Sendable {
 
     package var reports: [TenantReport] { running.map(\.report) }
 
-    package func rows(of table: SystemTable) -> [[Value]] { running.flatMap { $0.rows(of: table) } }
-
     // MARK: What statements change
 
     /// The tenant's record has changed.
     func altered(_ tenant: String) throws(LeibrixError) {
         resources.governor.update(tenant, resources.quota(of: principals.tenant(tenant)))
-        _ = try running(tenant)?.call("alter", rules.grants(of: tenant).json, milliseconds: Self.alterMS)
+        if let lease = running(tenant)?.lease(isForClient: false) { return try alter(lease) }
+        // A process that is starting may have read the record before, and one that is suspending may refuse.
+        let done = Doorbell()
+        slot(tenant).starts.start { [self] in
+            defer { done.ring() }
+            if let lease = running(tenant)?.lease(isForClient: false) { try? alter(lease) }
+            if suspension(of: tenant) != nil, principals.tenant(tenant)?.autoSuspendMS == nil { begin(tenant) }
+        }
+        done.wait(milliseconds: Self.alterMS)
+    }
+
+    private func alter(_ lease: TenantLease) throws(LeibrixError) {
+        _ = try lease.call("alter", rules.grants(of: lease.process.tenant).json, milliseconds: Self.alterMS)
     }
 
     /// Throws `objectInUse` while something is the tenant's.
@@ -293,22 +363,33 @@ package final class TenantProcesses: Sendable {
             defer { state.process = nil }
             return state.process
         }
+        awake.withLock { $0[tenant] = nil }
         if let process { stop(process, deadlineMS: 0) }
+        try? Files.remove(Suspension.path(of: tenant, in: directory))
         resources.forget(tenant)
         worker?.forget(tenant)
         isolation.forget(tenant)
     }
 
     package func object(naming role: String, of tenant: String) throws(LeibrixError) -> String? {
-        try open(tenant).call("roles", .string(role)).string
+        if let objects = suspension(of: tenant)?.summary.roleObjects { return objects[role] }
+        return try open(tenant).call("roles", .string(role)).string
     }
 
-    /// Gives up those that nobody needs, and ends those that take too much.
+    /// Gives up or suspends those that nobody needs, and ends those that take too much.
     private func look() {
         let idleNanos = worker == nil ? Self.idleNanos : Self.workerIdleNanos
-        for slot in slots.withLock({ Array($0.values) }) {
+        let active: Set<Int32> = resources.share.sample()
+        let slots: [Slot] = awake.withLock { awake in
+            awake = awake.filter { $0.value.process != nil }
+            return Array(awake.values)
+        }
+        announceSpareMemory()
+        suspendIdle(among: slots)
+        for slot in slots {
             guard let process = slot.process, !process.isOver else { continue }
-            process.checkMemory()
+            // Memory does not grow in a process that does not run.
+            if active.contains(process.processID) { process.checkMemory() }
             guard worker?.needs(process.tenant) != true, process.retires(idleNanos: idleNanos) else { continue }
             // Whoever connects now waits for its end.
             slot.starts.start {
@@ -318,10 +399,25 @@ package final class TenantProcesses: Sendable {
         }
     }
 
+    /// An idle process does not ask for its budget, but its caches must give way to other tenants' loads.
+    private func announceSpareMemory() {
+        let spare: Int64 = resources.spareDatasetBytes
+        let hasChanged: Bool = announcedSpareBytes.withLock { announced in
+            guard abs(spare - announced) > abs(announced) / 16 else { return false }
+            announced = spare
+            return true
+        }
+        guard hasChanged else { return }
+        ProcessActivity.note()
+        for process in running { process.tell("budget") }
+    }
+
     /// Ends all of them at once, with so long for running statements. Blocks.
     package func close(deadlineMS: Int) {
         isClosed.withLock { $0 = true }
-        ticker.withLock { $0?.stop() }
+        timer.withLock { $0 }?.stop()
+        // Nobody would let it go on, and closing may wait for it.
+        ProcessUsage.own.set(.isBackgroundPaused, to: 0)
         let all = running
         let done = Doorbell()
         let left = Lock(all.count)

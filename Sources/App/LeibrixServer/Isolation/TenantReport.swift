@@ -1,4 +1,4 @@
-// What a tenant's process says of itself every second: for the server's metrics, and whether the process is wanted.
+// What a tenant's process says of itself, at most once a second: for the server's metrics, and whether the process is wanted.
 package import Base
 internal import Platform
 
@@ -10,6 +10,9 @@ package struct TenantReport: Sendable {
     package var isEmpty = false
     /// There are datasets or streams, which go on by themselves.
     package var runsAlone = false
+    /// See `ServerParts.keptAwakeBy`.
+    package var keptAwakeBy: [String] = []
+    /// Those that have changed since its last report.
     package var counts: [Count] = []
     package var archive = ArchiveSummary()
     package var damagedTables = 0
@@ -30,6 +33,7 @@ package struct TenantReport: Sendable {
         [
             "resident": .integer(residentBytes), "datasets": .integer(Int64(datasets)), "empty": .bool(isEmpty),
             "alone": .bool(runsAlone), "archive": archive.json, "damaged": .integer(Int64(damagedTables)),
+            "awake": .array(keptAwakeBy.map { .string($0) }),
             "counts": .array(
                 counts.map { count in
                     let labels = count.labels.map { JSON.array([.string($0.name), .string($0.value)]) }
@@ -48,6 +52,7 @@ package struct TenantReport: Sendable {
         datasets = Int(json["datasets"]?.integer ?? 0)
         isEmpty = json["empty"]?.bool ?? false
         runsAlone = json["alone"]?.bool ?? false
+        keptAwakeBy = (json["awake"]?.array ?? []).compactMap(\.string)
         archive = ArchiveSummary(json: json["archive"])
         damagedTables = Int(json["damaged"]?.integer ?? 0)
         counts = (json["counts"]?.array ?? []).compactMap { count in

@@ -2,6 +2,7 @@
 internal import Archive
 package import Base
 internal import Catalog
+internal import DatasetEngine
 package import ExternalAccess
 internal import Platform
 package import ServerConfiguration
@@ -38,7 +39,8 @@ package struct TenantStart {
         }
         return [
             "tenant": .string(tenant), "settings": .object(settings), "grants": grants.json,
-            "cluster": .optional(clusterSecret),
+            "cluster": .optional(clusterSecret), "resume_wait": .optional(configuration.features.resume?.waitMS),
+            "confirmed": Suspension.Summary.json(confirmed: configuration.features.resume?.confirmedMicros ?? [:]),
         ]
     }
 
@@ -53,5 +55,8 @@ package struct TenantStart {
             try setting.set(text, in: &configuration)
         }
         configuration.secrets = grants.secrets
+        configuration.features.resume = json["resume_wait"]?.integer.map {
+            DatasetResume(confirmedMicros: Suspension.Summary.confirmed(json["confirmed"]), waitMS: $0)
+        }
     }
 }

@@ -43,7 +43,7 @@ public final class Server: Sendable {
         let begun = Clock.system.monotonicNanos()
         let pool = BlockingPool(name: "server", threads: 1)
         let parts = try await pool.run { () throws(LeibrixError) in try ServerParts(configuration, cluster: cluster) }
-        try await parts.datasets.start()
+        try await parts.datasets.start(sparing: parts.processes?.suspended.mapValues(\.segmentFolders) ?? [:])
         let server = try await pool.run { () throws(LeibrixError) in try Server(configuration, parts) }
         Log.info(
             "server.ready", .text("pg", server.postgres.description), .text("http", server.http.description),

@@ -118,12 +118,23 @@ package final class ServerParts: Sendable {
         let isolation = TenantIsolation(configuration, principals)
         let serves: @Sendable (String) -> Bool = { store == nil ? $0 == first : !isolation.applies(to: $0) }
         self.serves = serves
+        let suspended: [String] =
+            server != nil
+            ? []
+            : principals.tenants.map(\.name).filter {
+                Files.exists(Suspension.path(of: $0, in: directory))
+            }
         let quotas: QuotaSource =
             if let server { .server(server) } else {
-                .own(TenantResources(configuration, isolation, stored: try records.load()))
+                .own(
+                    TenantResources(
+                        configuration, isolation,
+                        stored: try records.load(ControlScope(tenantsWithoutEpochs: suspended))))
             }
         var engine = try Self.datasets(configuration, directory, principals, rules, cluster?.member)
         engine.claimBudget = { quotas.claimDatasetMemory(held: $0, more: $1) }
+        engine.awaitLoadTurn = { quotas.awaitLoadTurn() }
+        engine.spreadsPolls = server != nil
         engine.loaderThreads = min(engine.loaderThreads, Int(principals.tenant(first)?.cpu ?? .max))
         engine.serves = serves
         if let cluster { engine.placedPeriods = { cluster.feed.view.periods(of: $0, at: cluster.member.name) } }
@@ -228,6 +239,7 @@ package final class ServerParts: Sendable {
             faultPoint: Environment.variables["LEIBRIX_FAULT"])
         datasets.learnsRollups = configuration.features.autoRollups
         datasets.packsSegments = configuration.features.packsSegments
+        (datasets.restsWhenIdle, datasets.resume) = (cluster == nil, configuration.features.resume)
         datasets.jdbc = configuration.integrations.jdbc.runtime
         datasets.access = { rules.access(of: $0) }
         datasets.dialect = { principals.tenant($0)?.dialect ?? configuration.features.datasetDialect }
@@ -308,7 +320,16 @@ package final class ServerParts: Sendable {
         }
         metrics.computed("leibrix_datasets", "Datasets there are.") {
             let others = processes?.reports.reduce(0) { $0 + $1.datasets } ?? 0
-            return principals.tenants.reduce(others) { $0 + datasets.datasets(tenant: $1.name).count }
+            let suspended: Int = processes?.suspended.values.reduce(0) { $0 + $1.datasets } ?? 0
+            return principals.tenants.reduce(others + suspended) { $0 + datasets.datasets(tenant: $1.name).count }
+        }
+        if let processes {
+            metrics.computed("leibrix_tenants_suspended", "Tenants that are suspended now.") {
+                processes.suspended.count
+            }
+            metrics.computed("leibrix_loads_waiting", "Loads that wait for their turn on this machine.") {
+                processes.resources.share.loadCounts.waiting
+            }
         }
         if let shards {
             metrics.computed("leibrix_stages_running", "Stages that run or wait at this worker's shards.") {

@@ -59,8 +59,12 @@ struct TenantMetrics: NamedMetrics {
         let seesAll = user?.isAdministrator == true && user?.tenant == TenantRecord.defaultName
         return try await pool.run { () throws(LeibrixError) in
             let metrics = MetricsRegistry()
+            var shapes: [String: SystemTable] = [:]
+            for subject in Set(Self.series.map(\.subject)) {
+                shapes[subject] = parts.systemTable(subject + "s", of: TenantRecord.defaultName)
+            }
             for tenant in parts.principals.tenants where seesAll || tenant.name == user?.tenant {
-                try addRelations(of: tenant.name, to: metrics)
+                try addRelations(of: tenant.name, shapes, to: metrics)
                 addProcess(of: tenant.name, to: metrics)
                 addReplication(of: tenant.name, to: metrics)
             }
@@ -68,15 +72,21 @@ struct TenantMetrics: NamedMetrics {
         }
     }
 
-    private func addRelations(of tenant: String, to metrics: MetricsRegistry) throws(LeibrixError) {
-        let process = parts.processes?.running(tenant)
-        guard process != nil || parts.processes?.serves(tenant) != true else { return }
+    /// `shapes` has the columns of each subject's table, for the rows of other processes.
+    private func addRelations(of tenant: String, _ shapes: [String: SystemTable], to metrics: MetricsRegistry)
+        throws(LeibrixError)
+    {
+        let processes: TenantProcesses? = parts.processes?.serves(tenant) == true ? parts.processes : nil
+        let isSuspended: Bool = processes?.suspension(of: tenant) != nil
         for (subject, series) in Dictionary(grouping: Self.series, by: \.subject) {
-            guard let table = parts.systemTable(subject + "s", of: tenant) else { continue }
-            let rows = if let process { process.rows(of: table) } else { try table.rows() }
+            guard let table = processes == nil ? parts.systemTable(subject + "s", of: tenant) : shapes[subject] else {
+                continue
+            }
+            let rows = if let processes { processes.rows(of: table, tenant: tenant) } else { try table.rows() }
             for row in rows where table.text("tenant", in: row) == tenant {
                 let labels: Labels = [("tenant", tenant), (subject, table.text(subject, in: row))]
-                for one in series {
+                // A suspended tenant does not refresh, which is no reason for an alert.
+                for one in series where !isSuspended || ["rows", "bytes"].contains(one.suffix) {
                     guard let column = table.position(of: one.column),
                         let value = Self.number(row[column], table.columns[column].type)
                     else { continue }
@@ -96,14 +106,17 @@ struct TenantMetrics: NamedMetrics {
     }
 
     private func addProcess(of tenant: String, to metrics: MetricsRegistry) {
-        guard let process = parts.processes?.running(tenant) else { return }
+        guard let processes = parts.processes, processes.serves(tenant) else { return }
         let labels: Labels = [("tenant", tenant)]
+        let isSuspended: Bool = processes.suspension(of: tenant) != nil
+        metrics.computed("leibrix_tenant_suspended", "Whether it is suspended.", labels: labels) { isSuspended ? 1 : 0 }
+        guard let process = processes.running(tenant) else { return }
         metrics.computed("leibrix_tenant_memory_bytes", "Private memory of its process.", labels: labels) {
             MemoryBound.held(by: process.processID) ?? 0
         }
         metrics.counter("leibrix_tenant_cpu_seconds_total", "Of its process and loaders.", labels: labels)
             .add(ProcessTree(process.processID).processorMilliseconds / 1_000)
-        for count in process.report.counts where count.buckets.isEmpty {
+        for count in process.counts where count.buckets.isEmpty {
             let name = "leibrix_tenant_" + count.name.dropFirst("leibrix_".count)
             metrics.counter(name, count.help, labels: labels + count.labels).add(count.value)
         }

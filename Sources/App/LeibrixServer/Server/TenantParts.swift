@@ -202,6 +202,8 @@ package final class TenantParts: Sendable {
     /// A relation of schema leibrix.
     package func systemTable(_ name: String) -> SystemTable? { description.systemTable(name) }
 
+    var systemTables: [SystemTable] { description.systemTables }
+
     /// Rows of the same system tables in other processes, for those who may see everything.
     func include(_ others: @escaping @Sendable (SystemTable) -> [[Value]]) { description.include(others) }
 
@@ -288,6 +290,9 @@ package final class TenantParts: Sendable {
     /// It holds nothing, and an archive knows that.
     package var mayClose: Bool { isEmpty && archive.isSettled }
 
+    /// Whether closing it now would leave nothing to upload.
+    var isArchived: Bool { archive.isSettled }
+
     /// Before its tenant is dropped. Blocks.
     func finishArchive() throws(LeibrixError) { try archive.finish() }
 
@@ -353,6 +358,7 @@ package final class TenantParts: Sendable {
         sql.backgroundNanosPerSecond = cpuRate(tenant, name, threads, percent: SchedulingLimits.busyCPUPercent)
         sql.choosesPlansByCost = configuration.features.choosesPlansByCost
         sql.storesSubqueries = configuration.features.storesSubqueries
+        sql.relearnsSlowly = configuration.features.resume != nil
         return sql
     }
 

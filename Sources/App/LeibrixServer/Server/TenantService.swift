@@ -44,7 +44,7 @@ package final class TenantService: TenantKeeper {
     private let slots = Lock<[TenantPlace: TenantSlot]>([:])
     /// Held while a database comes or goes.
     let databaseChanges = Lock(())
-    private let ticker = Lock<Ticker?>(nil)
+    private let timer = Lock<DemandTimer?>(nil)
 
     init(
         _ home: TenantParts, _ first: String, _ datasets: DatasetEngine, _ principals: PrincipalDirectory, _ rules: PlaceRules, _ processes: TenantProcesses?,
@@ -68,7 +68,7 @@ package final class TenantService: TenantKeeper {
         servers.setOpener { [unowned self] (place) throws(LeibrixError) in try open(place).sql }
         home.measureDatabases { [weak self] in self?.measure(database: $0, tenant: first) }
         guard let processes else { return }
-        servers.setFinder { (tenant) async throws(LeibrixError) in try await processes.process(of: tenant) }
+        servers.setFinder { (tenant) async throws(LeibrixError) in try await processes.lease(of: tenant) }
         processes.setObjectNaming { [weak self] in try? self?.ownObject(naming: $0, in: [TenantRecord.defaultName]) }
     }
 
@@ -80,18 +80,16 @@ package final class TenantService: TenantKeeper {
     package func start() throws(LeibrixError) {
         // On a worker, homes and assignments say what runs.
         guard homes == nil else { return }
-        let stored = try principals.store.load()
-        for tenant in principals.tenants where tenant.name != first {
-            // Mirrors are known to the tenant's tables alone, and have to follow their sources unasked.
-            let mayHaveMirrors = stored.catalogs.values.contains {
-                $0.tenant == tenant.name && [.postgres, .mysql].contains($0.type)
-            }
+        let stored = try principals.store.load(.definitions)
+        // Mirrors are known to the tenant's tables alone, and have to follow their sources unasked.
+        let withServers = Set(stored.catalogs.values.filter { [.postgres, .mysql].contains($0.type) }.map(\.tenant))
+        let withDatasets = Set(stored.datasets.keys.map(\.tenant))
+        for tenant in principals.tenants where tenant.name != first && processes?.suspension(of: tenant.name) == nil {
+            let mayHaveMirrors: Bool = withServers.contains(tenant.name)
             let hasStreams =
                 mayHaveMirrors || stored.settings.keys.contains { $0.hasPrefix(StreamHost.keyPrefix(tenant.name)) }
             if let processes, processes.serves(tenant.name) {
-                if hasStreams || stored.datasets.keys.contains(where: { $0.tenant == tenant.name }) {
-                    processes.beginInTurn(tenant.name)
-                }
+                if hasStreams || withDatasets.contains(tenant.name) { processes.beginInTurn(tenant.name) }
                 continue
             }
             guard hasStreams else { continue }
@@ -163,14 +161,23 @@ package final class TenantService: TenantKeeper {
     }
 
     private func watch() {
-        ticker.withLock { ticker in
-            if ticker == nil { ticker = Ticker(name: "idle-tenants", milliseconds: Self.lookMS) { [weak self] in self?.closeIdle() } }
-        }
+        let look: DemandTimer.Body = { [weak self] in self?.closeIdle() == true ? Self.lookMS : nil }
+        timer.withLock { timer in
+            if timer == nil {
+                timer = DemandTimer(name: "idle-tenants", periodMS: Self.lookMS, followUps: 1, body: look)
+            }
+            return timer
+        }?.followActivity()
     }
 
-    private func closeIdle() {
+    /// Returns whether a place may become idle without any activity: by time, by an upload, or by the cluster.
+    private func closeIdle() -> Bool {
+        var isPending: Bool = homes != nil
         for (place, slot) in slots.withLock({ $0 }) where place != TenantPlace(TenantRecord.defaultName) {
-            guard let parts = slot.parts, isIdle(parts, place) else { continue }
+            guard let parts = slot.parts else { continue }
+            isPending = isPending || !parts.isArchived
+            guard isIdle(parts, place) else { continue }
+            isPending = true
             slot.close(idleNanos: Self.idleNanos) { parts in
                 self.servers.remove(place)
                 parts.sql.stopAccepting()
@@ -182,9 +189,11 @@ package final class TenantService: TenantKeeper {
                 if place.database == nil { self.datasets.detach(parts.relations, tenant: place.tenant) }
                 parts.close()
                 parts.release()
+                ProcessActivity.note()
                 return true
             }
         }
+        return isPending
     }
 
     /// Whether nobody has anything open besides the first database.
@@ -197,6 +206,10 @@ package final class TenantService: TenantKeeper {
     }
 
     // MARK: What statements change
+
+    package func defaultAutoSuspendMS(for tenant: TenantRecord) -> Int64? {
+        processes?.resources.defaultAutoSuspendMS(for: tenant)
+    }
 
     package func check(_ tenant: TenantRecord) throws(LeibrixError) {
         try rules.check(tenant)
@@ -213,7 +226,7 @@ package final class TenantService: TenantKeeper {
     }
 
     package func tenantWillDrop(_ name: String) throws(LeibrixError) {
-        let stored = try principals.store.load()
+        let stored = try principals.store.load(ControlScope(tenant: name, hasEpochs: false))
         if let dataset = stored.datasets.keys.filter({ $0.tenant == name }).min() {
             throw LeibrixError(.objectInUse, "tenant \"\(name)\" still has dataset \"\(dataset.name)\"", hint: "Drop its datasets first.")
         }
@@ -280,7 +293,10 @@ package final class TenantService: TenantKeeper {
 
     private func dataset(naming role: String, of tenant: String) -> String? {
         // From the store: the tenant's datasets may be another process's.
-        let stored = (try? principals.store.load())?.datasets.values.filter { $0.spec.tenant == tenant }
+        let stored = (try? principals.store.load(ControlScope(tenant: tenant, hasEpochs: false)))?.datasets.values
+            .filter {
+                $0.spec.tenant == tenant
+            }
         let all = stored ?? datasets.datasets(tenant: tenant)
         return all.first { !$0.spec.isShard && $0.spec.access.names(role) }.map {
             "privileges or policies for dataset \($0.spec.name)"
@@ -309,7 +325,7 @@ package final class TenantService: TenantKeeper {
 
     /// The log's last writes of all but the first tenant's first database. Blocks.
     package func close() {
-        ticker.withLock { $0?.stop() }
+        timer.withLock { $0 }?.stop()
         for slot in slots.withLock({ Array($0.values) }) {
             slot.close(isForGood: true) { parts in
                 parts.close()

@@ -9,6 +9,7 @@ internal import Columnar
 internal import DatasetEngine
 internal import Platform
 internal import Session
+internal import Synchronization
 internal import TableEngine
 
 final class TailTrimmer: Sendable {
@@ -26,6 +27,8 @@ final class TailTrimmer: Sendable {
     private let isHome: @Sendable () -> Bool
     private let control = Lock((isClosed: false, isTrimming: false))
     private let roundEnded = Doorbell()
+    private let timer = Lock<DemandTimer?>(nil)
+    private let isPolling = Atomic<Bool>(false)
 
     /// `isHome` is false on a worker that does not have the tenant's tables.
     init(
@@ -36,15 +39,33 @@ final class TailTrimmer: Sendable {
     }
 
     func start() {
+        let made = DemandTimer(name: "tails", periodMS: Self.pollMS) { [weak self] in
+            self?.startPolling()
+            return nil
+        }
+        timer.withLock { $0 = made }
+        made.followActivity()
+    }
+
+    /// Polls for as long as a dataset has a tail.
+    private func startPolling() {
+        guard hasTails, !isPolling.exchange(true, ordering: .acquiringAndReleasing) else { return }
         Task { [weak self] in
             var rounds: [String: Round] = [:]
-            repeat { try? await Task.sleep(for: .milliseconds(Self.pollMS)) } while await self?.poll(&rounds) == true
+            while await self?.poll(&rounds) == true, self?.hasTails == true {
+                try? await Task.sleep(for: .milliseconds(Self.pollMS))
+            }
+            self?.isPolling.store(false, ordering: .releasing)
+            self?.timer.withLock { $0 }?.noteWork()
         }
     }
+
+    private var hasTails: Bool { !datasets.datasetsWithTails(tenant: tenant).isEmpty }
 
     /// Before the tables close. Blocks.
     func close() {
         control.withLock { $0.isClosed = true }
+        timer.withLock { $0.take() }?.stop()
         while control.withLock({ $0.isTrimming }) {
             sql.interrupt(sink: Self.sessionName)
             roundEnded.wait(milliseconds: 50)

@@ -12,6 +12,12 @@ package enum BenchOptions {
         Arguments.Flag("page", placeholder: "NAME", "One page of dashboard: wide, customer or narrow (default: all)."),
         Arguments.Flag("brief", "The narrow page without its runs at other sizes, and without TPC-H's first runs."),
         Arguments.Flag(
+            "tenants", placeholder: "N", "With it, tenants measures what so many tenants cost, idle and under load."),
+        Arguments.Flag(
+            "active", placeholder: "N", "With --tenants: they are suspended, and a changing N of them are active."),
+        Arguments.Flag(
+            "skew", placeholder: "S", "With --tenants: the exponent of their popularity, by Zipf's law (default 0)."),
+        Arguments.Flag(
             "cache", placeholder: "DIR", "Where generated data is kept between runs (default .build/bench)."),
         Arguments.Flag("results", placeholder: "DIR", "Where the figures are kept as JSON (default bench-results)."),
     ]
@@ -34,7 +40,7 @@ package enum BenchOptions {
         ("fetch", "six million rows as text and binary, beside PostgreSQL"),
         ("connections", "64 busy connections and 2,000 idle ones"),
         ("isolation", "a tenant's own process, beside one in the server's"),
-        ("tenants", "a dashboard beside saturating tenants, beside PostgreSQL"),
+        ("tenants", "a dashboard beside saturating tenants, beside PostgreSQL; the cost of many tenants"),
         ("memory", "resident memory, beside DuckDB in memory; after refreshes"),
         ("index", "the learned index, beside absl::btree_map and a model over a sorted array"),
         ("keys", "the learned index at 100 million keys, beside SQLite"),

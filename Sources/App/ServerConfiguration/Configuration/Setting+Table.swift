@@ -154,6 +154,13 @@ extension Setting {
         Setting(
             "isolation", \.isolation, .isolation, "Whether each tenant but the first has a process of its own: process or none. CREATE TENANT may say otherwise for one."),
         Setting(
+            "auto_suspend", \.features.autoSuspendMS, .suspension,
+            "The auto_suspend of new tenants: after this time without a connection a tenant's process ends. 0 is off."),
+        Setting(
+            "background_cpu", \.features.backgroundCPUPercent, .count(1...100),
+            "Percent of the machine that all tenants' background work gets at least while other tenants' statements run."
+        ),
+        Setting(
             "cgroups", \.features.usesCgroups, .boolean,
             "Whether tenants' processes get cgroups below the server's own, where that is writable."),
         Setting(

@@ -115,6 +115,17 @@ extension SettingKind where Value == Int {
         return bytes % (1 << 30) == 0 ? "\(bytes >> 30)GiB" : "\(bytes >> 20)MiB"
     }
 
+    /// A tenant's `auto_suspend`, or 0.
+    static var suspension: SettingKind {
+        SettingKind(
+            placeholder: "DURATION", expected: "Give a time from 100ms to 30d, such as 5min, or 0.",
+            parse: { text in
+                Quantity.milliseconds(text).flatMap {
+                    $0 == 0 || TenantRecord.autoSuspendRangeMS.contains(Int64($0)) ? $0 : nil
+                }
+            }, show: Quantity.text(milliseconds:))
+    }
+
     static var duration: SettingKind {
         SettingKind(
             placeholder: "DURATION", expected: "Give a time such as 500ms, 30s, 5min or 1h.", parse: Quantity.milliseconds,

@@ -1,4 +1,5 @@
 public import Catalog
+package import DatasetEngine
 
 /// Settings that apply to each tenant alike.
 public struct TenantFeatures: Sendable {
@@ -8,6 +9,12 @@ public struct TenantFeatures: Sendable {
     public var storesSubqueries: Bool = true
     /// Percent of a tenant's CPU for running statements again without acceleration.
     public var rerunCPUPercent: Int = 2
+    /// Percent of the machine's processors that background work gets at least while other tenants' statements run.
+    public var backgroundCPUPercent: Int = 5
+    /// For new tenants; 0 is off.
+    public var autoSuspendMS: Int = 0
+    /// No setting: the server gives it to the process of a tenant that may have been suspended.
+    package var resume: DatasetResume?
     public var choosesPlansByCost: Bool = true
     /// Of new datasets, where neither they nor their catalog or tenant name one.
     public var datasetDialect: DatasetDialect?

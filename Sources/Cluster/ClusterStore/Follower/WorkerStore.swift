@@ -117,6 +117,7 @@ public final class WorkerStore: ControlStore, ClusterMember {
 
     public var fence: Int64 { local.fence }
     public func load() throws(LeibrixError) -> ControlState { try local.load() }
+    public func load(_ scope: ControlScope) throws(LeibrixError) -> ControlState { try local.load(scope) }
     package func revision() throws(LeibrixError) -> Int64 { try local.revision() }
 
     /// The definitions as the cluster has them now, which this worker may not have heard yet. Blocks.

@@ -1,11 +1,15 @@
 // Threads of their own for calls that block: DuckDB, fsync, SQLite. Work waits in one FIFO queue; threads are started
-// when work finds none idle, up to a bound, and then stay. Swift's cooperative pool and the reactors never block.
+// when work finds none idle, up to a bound, and end after a time without work.
+// Swift's cooperative pool and the reactors never block.
 public import Base
 internal import CLinux
 internal import Glibc
 internal import Synchronization
 
 public final class BlockingPool: Sendable {
+    /// How long a thread waits for work before it ends.
+    static let idleMS: Int = 3_000
+
     public let name: String
     public let threadsMax: Int
     private let queue: WorkQueue
@@ -36,6 +40,10 @@ public final class BlockingPool: Sendable {
     /// Runs `body` on a thread of the pool without waiting for it.
     public func start(_ body: @escaping @Sendable () -> Void) { queue.push(body) }
 
+    /// Has every thread of every pool end when it next runs out of work. An unprivileged process cannot raise a thread's
+    /// priority, but a new thread has that of its pool.
+    package static func replaceThreads() { WorkQueue.generation.add(1, ordering: .relaxed) }
+
     /// Work waiting for a thread.
     public var queued: Int { queue.waiting }
 }
@@ -44,6 +52,8 @@ public final class BlockingPool: Sendable {
 /// it and ends on that thread: what it held may be the last of its kind, and ending it may push here again.
 @safe
 private final class WorkQueue: @unchecked Sendable {
+    static let generation = Atomic<Int>(0)
+
     private let name: String
     private let threadsMax: Int
     private let priority: ThreadPriority
@@ -62,7 +72,7 @@ private final class WorkQueue: @unchecked Sendable {
         unsafe lock = .allocate(capacity: 1)
         unsafe ready = .allocate(capacity: 1)
         unsafe pthread_mutex_init(lock, nil)
-        unsafe pthread_cond_init(ready, nil)
+        unsafe SteadyWait.initialize(ready)
     }
 
     deinit {
@@ -94,7 +104,9 @@ private final class WorkQueue: @unchecked Sendable {
         let wanted = idle < work.count && threads < threadsMax
         if wanted { threads += 1 } else { unsafe pthread_cond_signal(ready) }
         give()
-        if wanted { startThread() }
+        guard wanted else { return }
+        // A new thread inherits its creator's priority, and could not raise it.
+        if !priority.isAboveCallers || !TimerThread.shared.callSoon({ self.startThread() }) { startThread() }
     }
 
     func stop() {
@@ -122,17 +134,23 @@ private final class WorkQueue: @unchecked Sendable {
 
     private func loop() {
         if priority != .normal { priority.adopt() }
-        while let body = next() { body() }
+        let generation: Int = Self.generation.load(ordering: .relaxed)
+        while let body = next(generation) { body() }
     }
 
-    /// The next piece of work, or nil when the pool is gone and its queue is empty.
-    private func next() -> (@Sendable () -> Void)? {
+    /// The next piece of work, or nil when the thread is to end.
+    private func next(_ generation: Int) -> (@Sendable () -> Void)? {
         take()
         defer { give() }
+        var hasTimedOut: Bool = false
         while work.isEmpty {
-            if stopped { return nil }
+            if stopped || hasTimedOut || generation != Self.generation.load(ordering: .relaxed) {
+                threads -= 1
+                return nil
+            }
+            var until: timespec = SteadyWait.deadline(milliseconds: BlockingPool.idleMS)
             idle += 1
-            unsafe pthread_cond_wait(ready, lock)
+            hasTimedOut = unsafe pthread_cond_timedwait(ready, lock, &until) == ETIMEDOUT
             idle -= 1
         }
         return work.popFirst()

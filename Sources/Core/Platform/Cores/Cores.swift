@@ -18,7 +18,11 @@ public enum Cores {
 
     /// Asks for short turns on the processor for the calling thread, so that it gets one soon when it wakes while others are busy: for
     /// threads that work for microseconds and that many wait for. A kernel that knows no such wish refuses, which is no error.
-    public static func shortenTurns() { _ = lbx_shorten_turns(100_000) }
+    public static func shortenTurns() { _ = lbx_set_time_slice(0, 100_000) }
+
+    /// Sets the time slice of a thread of any process of this user; 0 is the kernel's default. From Linux 6.12 on, a
+    /// thread that wakes up preempts one with a longer slice.
+    package static func setTimeSlice(ofThread thread: Int32, nanos: UInt64) { _ = lbx_set_time_slice(thread, nanos) }
 
     /// Lets another thread of this processor go first.
     public static func yield() { _ = sched_yield() }

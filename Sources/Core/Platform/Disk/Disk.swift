@@ -42,9 +42,12 @@ public protocol DiskFile: AnyObject, Sendable {
     func localDataSync() throws(LeibrixError)
     /// Takes disk space for the first `bytes` without writing them; new bytes read as zeroes. False when it cannot.
     func reserve(_ bytes: Int) -> Bool
+    /// True only if all bytes from `offset` on are zero, and a few reads show that because the rest is a hole.
+    func isBlank(from offset: Int) -> Bool
 }
 
 extension DiskFile {
+    public func isBlank(from offset: Int) -> Bool { false }
     public func reserve(_ bytes: Int) -> Bool { false }
     public func localDataSync() throws(LeibrixError) { try dataSync() }
 }

@@ -35,6 +35,7 @@ private final class LinuxDiskFile: DiskFile {
     func write(_ bytes: RawSpan, at offset: Int) throws(LeibrixError) { try file.write(bytes, at: offset) }
     func read(_ count: Int, at offset: Int) throws(LeibrixError) -> [UInt8] { try file.read(count, at: offset) }
     func reserve(_ bytes: Int) -> Bool { file.reserve(bytes) }
+    func isBlank(from offset: Int) -> Bool { file.isBlank(from: offset) }
     func dataSync() throws(LeibrixError) { try file.dataSync() }
     func sync() throws(LeibrixError) { try file.sync() }
 }

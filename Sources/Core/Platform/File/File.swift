@@ -65,6 +65,19 @@ public struct File: ~Copyable, Sendable {
         return bytes
     }
 
+    /// See `DiskFile.isBlank`.
+    func isBlank(from start: Int) -> Bool {
+        let (seekData, readsMax, readBytes): (Int32, Int, Int) = (3, 8, 16 << 10)
+        var offset: Int = start
+        for _ in 0..<readsMax {
+            let data: Int = lseek(descriptor, offset, seekData)
+            guard data >= 0 else { return errno == ENXIO }
+            guard let bytes = try? read(readBytes, at: data), bytes.allSatisfy({ $0 == 0 }) else { return false }
+            offset = data + readBytes
+        }
+        return false
+    }
+
     public func truncate(to size: Int) throws(LeibrixError) {
         guard ftruncate(descriptor, off_t(size)) == 0 else { throw .io("truncate", path) }
     }

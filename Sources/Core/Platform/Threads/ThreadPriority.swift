@@ -19,6 +19,12 @@ public enum ThreadPriority: Int32, Sendable {
         _ = setpriority(kind, 0, getpriority(kind, id_t(getpid())) + rawValue)
     }
 
+    /// Whether the calling thread has a lower priority than this.
+    var isAboveCallers: Bool {
+        let kind = __priority_which_t(PRIO_PROCESS.rawValue)
+        return getpriority(kind, 0) > getpriority(kind, id_t(getpid())) + rawValue
+    }
+
     /// Runs `body` on a new thread of this priority and waits for it: for libraries that start threads themselves.
     public func run<T: Sendable>(
         name: String, _ body: @escaping @Sendable () throws(LeibrixError) -> T

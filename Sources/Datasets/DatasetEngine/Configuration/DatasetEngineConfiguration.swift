@@ -51,6 +51,15 @@ public struct DatasetEngineConfiguration: Sendable {
     public var learnsRollups = true
     /// Whether new epochs may get the packed encodings. Their files stay on this worker.
     public var packsSegments: Bool = true
+    /// Whether the engine rests while its process is idle. Otherwise it looks for work every `DatasetLimits.tickMS`,
+    /// which a cluster's state and a simulated clock need.
+    package var restsWhenIdle: Bool = false
+    /// Whether the first polls after a start come at random points of their periods.
+    package var spreadsPolls: Bool = false
+    /// nil unless the tenant may have been suspended.
+    package var resume: DatasetResume?
+    /// Blocks until the machine has room for another load, and returns the function that ends the turn.
+    package var awaitLoadTurn: @Sendable () -> @Sendable () -> Void = { {} }
     public var clock: Clock
     /// The process is killed when a load reaches this point. For crash tests alone; debug builds only.
     public var faultPoint: String?

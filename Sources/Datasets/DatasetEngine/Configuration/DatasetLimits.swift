@@ -90,6 +90,13 @@ public enum DatasetLimits {
     static let postgresEarlyPollDivisor: Int64 = 2
     /// How often the engine looks for polls that are due.
     static let tickMS = 100
+    /// After the last activity the pauses double, and the last tick comes after 51 s. Stored subqueries settle within
+    /// 30 s. A review of rollups is due after 60 s, and would keep an idle process ticking.
+    static let followUpTicks: Int = 8
+    /// A tenant that resumes verifies its files after this time, so that its first page does not compete with that.
+    static let resumeVerifyMS: Int64 = 10_000
+    /// A loader returns freed memory to the system when it has had no request for this time.
+    static let loaderTrimMS: Int = 1_000
     /// What one query may fetch from Trino or through JDBC, onto the loader's disk.
     static let fetchedBytesMax: Int64 = 16 << 30
     /// How much longer than `rereadPause` loads the first shard waits for the others.

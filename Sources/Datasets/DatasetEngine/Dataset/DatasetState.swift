@@ -22,6 +22,8 @@ struct DatasetState: Sendable {
     var hasOnlyFailedReplacement: Bool = false
     /// When a refresh last succeeded in this process.
     var confirmedMicros: Int64?
+    /// Its refresh was due when the tenant resumed, and has not ended.
+    var isResuming: Bool = false
     /// Why its tail table keeps rows that it should not.
     var tailProblem: String?
     /// Differs from that of a dataset that had this name before: a load that began for one never ends in another.

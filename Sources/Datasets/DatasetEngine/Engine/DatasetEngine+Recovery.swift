@@ -12,7 +12,7 @@
 //   RETIRING                files and record are deleted
 //   FAILED                  kept, with the reason
 //   folder without record   deleted by the process that has the directory
-internal import Base
+package import Base
 internal import Catalog
 internal import ColumnStore
 internal import ControlStore
@@ -20,8 +20,8 @@ internal import DuckDBKit
 internal import Platform
 
 extension DatasetEngine {
-    func recover() async throws(LeibrixError) {
-        var stored = try await keeperPool.run { [self] () throws(LeibrixError) in try sweep() }
+    func recover(sparing spared: [String: [String]]) async throws(LeibrixError) {
+        var stored = try await keeperPool.run { [self] () throws(LeibrixError) in try sweep(sparing: spared) }
         let serves = configuration.serves
         stored.catalogs = stored.catalogs.filter { serves($0.key.tenant) }
         stored.datasets = stored.datasets.filter { serves($0.key.tenant) }
@@ -37,10 +37,10 @@ extension DatasetEngine {
     }
 
     /// Deletes what a crash left, and returns what is left of the records.
-    private func sweep() throws(LeibrixError) -> ControlState {
+    private func sweep(sparing spared: [String: [String]]) throws(LeibrixError) -> ControlState {
         // Loaders of other tenants' processes are using it.
         if configuration.ownsDirectory { try Files.removeTree(LoaderDatabase.scratch(in: configuration.dataDirectory)) }
-        var stored = try store.load()
+        var stored = try store.load(ControlScope(tenantsWithoutEpochs: Array(spared.keys)))
         var writes: [ControlWrite] = []
         var kept: [EpochRecord] = []
         let loaded = stored.epochs
@@ -58,10 +58,17 @@ extension DatasetEngine {
             $0.path.split(separator: "/").dropLast().last?.split(separator: ".").last.map { String($0) }
         }
         let own = configuration.ownsDirectory ? nil : Set(loaded.map { String($0.version) } + earlier)
-        try removeOrphans(Set(kept.flatMap { $0.segments.map(\.path) }), versions: own)
+        try removeOrphans(
+            Set(kept.flatMap { $0.segments.map(\.path) }), versions: own, sparing: Set(spared.values.joined()))
         if !writes.isEmpty { try store.commit(writes) }
         assignDatasetIDs(in: &stored)
         return stored
+    }
+
+    /// The names of the folders in which the store's epochs have files. Blocks.
+    package func segmentFolders() throws(LeibrixError) -> [String] {
+        let paths: [String] = try store.load().epochs.flatMap(\.segments).map(\.path)
+        return Set(paths.compactMap { $0.split(separator: "/").dropLast().last }).map(String.init)
     }
 
     /// Migrates the epochs of releases before 0.8.
@@ -77,9 +84,11 @@ extension DatasetEngine {
         if !writes.isEmpty { _ = try? store.commit(writes) }
     }
 
-    private func removeOrphans(_ known: Set<String>, versions: Set<String>?) throws(LeibrixError) {
+    private func removeOrphans(_ known: Set<String>, versions: Set<String>?, sparing spared: Set<String>)
+        throws(LeibrixError)
+    {
         guard Files.exists(segmentsDirectory) else { return }
-        for folder in try Files.list(segmentsDirectory) where folder.isDirectory {
+        for folder in try Files.list(segmentsDirectory) where folder.isDirectory && !spared.contains(folder.name) {
             if let versions, !versions.contains(String(folder.name.split(separator: ".").last ?? "")) { continue }
             let path = segmentsDirectory + "/" + folder.name
             let files = try Files.list(path).filter { !known.contains("segments/\(folder.name)/\($0.name)") }

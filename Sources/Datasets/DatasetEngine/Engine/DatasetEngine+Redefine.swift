@@ -18,6 +18,7 @@ extension DatasetEngine {
     }
 
     func revising(_ body: () throws(LeibrixError) -> Void) throws(LeibrixError) {
+        defer { ProcessActivity.note() }
         try recordVersions.withLock { _ in Self.caught(body) }.get()
     }
 

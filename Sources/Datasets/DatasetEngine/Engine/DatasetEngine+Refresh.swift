@@ -11,6 +11,7 @@ extension DatasetEngine {
     /// Starts what is due. Runs on the ticker's thread and does not block.
     func tick() {
         verifyAfterDamage()
+        if state.withLock({ $0.verifyDueMS ?? .max <= steadyMS && $0.verifyDueMS.take() != nil }) { startVerifying() }
         updateAccelerator()
         releaseEarlierShards()
         renewBudget(onlyIfDue: true)
@@ -39,6 +40,22 @@ extension DatasetEngine {
         }
         for key in alone { request(key, isForced: false, waiter: nil) }
         loader.tidy()
+    }
+
+    /// When the next tick is needed, even if the process stays idle.
+    var nextTickMS: Int? {
+        guard configuration.restsWhenIdle else { return DatasetLimits.tickMS }
+        let now: Int64 = steadyMS
+        let deadlines: [Int64?] = state.withLock { state in
+            // The accelerator gives way to a load while it writes.
+            if state.pendingLoads > 0 { return [now] }
+            let resting = state.datasets.values.filter { !$0.lane.isRunning }
+            let rebalances: [Int64] = resting.filter { $0.isPartial && $0.rebalanceDueMS > now }.map(\.rebalanceDueMS)
+            return resting.map(\.schedule.nextPollMS) + [rebalances.min(), state.verifyDueMS]
+        }
+        return (deadlines + [loader.nextTidyMS]).compactMap(\.self).min().map {
+            max(Int($0 - now), DatasetLimits.tickMS)
+        }
     }
 
     /// A question costs more than what it asks for. A dataset that this one has no answer for asks alone, and hears why.
@@ -117,17 +134,35 @@ extension DatasetEngine {
         }
         switch Self.caught({ () throws(LeibrixError) in try run.needsLoad(poll) }) {
         case .success(false): ended(key, generation, .success(()), keepsSnapshot: run.isUpgradeCheck)
-        case .success(true):
-            loadPool.start { [self, run] in
-                let result: Result<Void, LeibrixError> = Self.caught { () throws(LeibrixError) in try run.load() }
-                ended(key, generation, result, keepsSnapshot: run.isUpgradeCheck, hasLoaded: true)
-            }
+        case .success(true): startLoad(run)
         case .failure(let error) where run.isUpgradeCheck:
             run.postponeUpgradeCheck(error)
             ended(key, generation, .success(()), keepsSnapshot: true)
         case .failure(let error):
             run.recordFailure(error, planned: [])
             ended(key, generation, .failure(error))
+        }
+    }
+
+    private func startLoad(_ run: RefreshRun) {
+        // That is no failure of the dataset, which a suspended tenant would show until it resumes.
+        let refused: [RefreshLane.Waiter]? = state.withLock { state in
+            guard !state.isStopping else { return state.datasets[run.key]?.lane.abandoned() ?? [] }
+            state.pendingLoads += 1
+            return nil
+        }
+        if let refused {
+            for waiter in refused { waiter(.failure(LeibrixError(.shuttingDown, "the server is stopping"))) }
+            return
+        }
+        ProcessActivity.note()
+        loadPool.start { [self] in
+            let endTurn: @Sendable () -> Void = configuration.awaitLoadTurn()
+            let result: Result<Void, LeibrixError> = Self.caught { () throws(LeibrixError) in try run.load() }
+            endTurn()
+            state.withLock { $0.pendingLoads -= 1 }
+            ended(run.key, run.generation, result, keepsSnapshot: run.isUpgradeCheck, hasLoaded: true)
+            ProcessActivity.note()
         }
     }
 
@@ -167,12 +202,18 @@ extension DatasetEngine {
                 }
             }
             let next = dataset.lane.finished()
+            let wasResuming: Bool = dataset.isResuming
+            if !keepsSnapshot { dataset.isResuming = false }
             state.datasets[key] = dataset
+            if wasResuming {
+                hasResuming.store(state.datasets.values.contains(where: \.isResuming), ordering: .relaxed)
+            }
             return next
         }
         if case .failure(let error) = result {
             Log.warning("dataset.refresh", .text("tenant", key.tenant), .text("dataset", key.name), .text("error", error.description))
         }
+        timer.withLock { $0 }?.wake(inMS: DatasetLimits.tickMS)
         guard let next else { return }
         for waiter in next.waiters { waiter(result) }
         if next.startsNext { startRefresh(key, generation, isForced: next.isForced) }

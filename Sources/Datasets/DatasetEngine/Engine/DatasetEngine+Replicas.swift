@@ -30,6 +30,7 @@ extension DatasetEngine {
             state.withLock { change(&$0) }
             announceDescriptions(of: tenant)
         }
+        ProcessActivity.note()
     }
 
     /// Waits for a publication that is under way: a statement may see its snapshot before the catalog's version grows.

@@ -46,7 +46,9 @@ public final class DatasetEngine: Sendable {
     let damageSeen = Atomic<UInt64>(MappedFile.damageCount)
     /// Reads recovered files to their end.
     let verifyPool = BlockingPool(name: "dataset-verify", threads: 1, priority: .background)
-    private let ticker = Lock<Ticker?>(nil)
+    /// Whether any dataset `isResuming`. It is written under the lock of `state`.
+    let hasResuming: Atomic<Bool> = Atomic(false)
+    let timer = Lock<DemandTimer?>(nil)
 
     /// Nothing is read or served before `start`.
     public init(configuration: DatasetEngineConfiguration, store: any ControlStore) {
@@ -71,22 +73,30 @@ public final class DatasetEngine: Sendable {
     var segmentsDirectory: String { configuration.dataDirectory + "/segments" }
 
     /// Recovers from the store, publishes what is READY, and begins to poll. Sources are asked only after that.
-    public func start() async throws(LeibrixError) {
-        try await recover()
+    public func start() async throws(LeibrixError) { try await start(sparing: [:]) }
+
+    /// `spared` has the `segmentFolders` of suspended tenants. Neither those nor their records are looked at.
+    package func start(sparing spared: [String: [String]]) async throws(LeibrixError) {
+        try await recover(sparing: spared)
         updateAccelerator()
         accelerator.removeOrphans(ofTenants: state.withLock { Set($0.catalogs.keys.map(\.tenant)) })
-        startVerifying()
-        let made = Ticker(name: "dataset-tick", milliseconds: DatasetLimits.tickMS) { [weak self] in self?.tick() }
-        ticker.withLock { $0 = made }
+        scheduleFirstPolls()
+        if configuration.resume == nil { startVerifying() }
+        let made = DemandTimer(
+            name: "dataset-tick", periodMS: DatasetLimits.tickMS, followUps: DatasetLimits.followUpTicks
+        ) { [weak self] in
+            self?.tick()
+            return self?.nextTickMS
+        }
+        timer.withLock { $0 = made }
+        made.followActivity()
+        if configuration.resume != nil { made.wake() }
     }
 
     /// Ends running loads and waits for none: what they wrote is deleted at the next start at the latest.
     public func shutdown() {
         accelerator.stop()
-        ticker.withLock { ticker in
-            ticker?.stop()
-            ticker = nil
-        }
+        timer.withLock { $0.take() }?.stop()
         let running = state.withLock { state in
             state.isStopping = true
             return state.datasets.values.compactMap(\.running)

@@ -30,6 +30,12 @@ struct EngineState: Sendable {
     var countingLoads: Int = 0
     var overdraft: Overdraft = Overdraft()
     var isStopping = false
+    /// Refreshes that have found something to load, and have not ended.
+    var pendingLoads: Int = 0
+    /// When recovered files are to be verified, if that was postponed.
+    var verifyDueMS: Int64?
+    /// Until when statements wait for datasets that are resuming.
+    var resumeDeadlineMS: Int64 = 0
     /// The incoming versions for which a statement of this process waits.
     var awaitedVersions: Set<TenantName> = []
 

@@ -29,7 +29,8 @@ struct RefreshRun: Sendable {
     /// Whether there is something to load. `known`: what the source has said since this refresh began.
     mutating func needsLoad(_ known: Loader.Poll?) throws(LeibrixError) -> Bool {
         // Kept epochs are sound, and damaged ones are loaded again.
-        _ = engine.verifyRecovered(key)
+        // Statements wait for a poll after a resume, so that one leaves it to the load.
+        if try !engine.requireDataset(key, generation: generation).isResuming { _ = engine.verifyRecovered(key) }
         let dataset = try engine.requireDataset(key, generation: generation)
         let awaitsLoad: Bool = replacement != nil || dataset.record.isOutdated || dataset.needsFullRefresh
         if awaitsLoad || dataset.published == nil { isUpgradeCheck = false }
@@ -99,6 +100,7 @@ struct RefreshRun: Sendable {
     }
 
     func load() throws(LeibrixError) {
+        if try unpinnedDataset().isResuming { _ = engine.verifyRecovered(key) }
         var dataset = try unpinnedDataset()
         // A new definition keeps neither the columns nor the epochs of the old one.
         let isRedefined = replacement != nil || dataset.record.isOutdated

@@ -24,6 +24,8 @@ final class Loader: Sendable {
     private let state = Lock(State())
     let answers = SharedAnswers<SourceRows>()
     let gates = SourceGates()
+    /// Called whenever a loader gets a request.
+    let busyObserver = Lock<Callback<@Sendable () -> Void>?>(nil)
     let imports = ImportLog()
     let answerEngines = AnswerEngines()
     private let deadlines = Deadlines()
@@ -43,7 +45,12 @@ final class Loader: Sendable {
         let worker: LoaderWorker
         if let known { worker = known } else { worker = try LoaderWorker(tenant: tenant, generation: generation, configuration) }
         watches.withLock { $0[ObjectIdentifier(worker)] = worker }
-        defer { _ = watches.withLock { $0.removeValue(forKey: ObjectIdentifier(worker)) } }
+        ProcessUsage.own.add(1, to: .busyLoaders)
+        busyObserver.withLock { $0 }?.call()
+        defer {
+            ProcessUsage.own.add(-1, to: .busyLoaders)
+            _ = watches.withLock { $0.removeValue(forKey: ObjectIdentifier(worker)) }
+        }
         do throws(LeibrixError) {
             let value = try body(worker)
             if let dataset { state.withLock { $0.readers[TenantName(tenant, dataset)] = ObjectIdentifier(worker) } }
@@ -131,6 +138,15 @@ final class Loader: Sendable {
             return state.idle.filter { $0.worker.tenant == tenant }
         }
         withExtendedLifetime(gone) {}
+    }
+
+    /// When `tidy` next has something to do.
+    var nextTidyMS: Int64? {
+        let now: Int64 = nowMS
+        if watches.withLock({ !$0.isEmpty }) { return now + DatasetLimits.stallMS / 10 }
+        let since: [Int64] = state.withLock { $0.idle.map(\.sinceMS) }
+        let limits: [Int64] = [DatasetLimits.idleLoaderMS, DatasetLimits.lastLoaderMS]
+        return since.flatMap { since in limits.map { since + $0 + 1 } }.filter { $0 > now }.min()
     }
 
     /// Ends those that nobody has used for a while, and those that wait for their source for too long.

@@ -20,7 +20,10 @@ public enum LoaderMain {
     package static func use(program: String) { known.withLock { $0 = program } }
 
     /// The command that every program with `loaderProgram` must know. Returns when the engine is gone, or has no more use for it.
-    public static func run() -> Int32 {
+    public static func run() -> Int32 { run(trim: {}) }
+
+    /// `trim` is called when the loader has become idle, to return freed memory to the system.
+    package static func run(trim: () -> Void) -> Int32 {
         let link = ChildProcess.linkToParent()
         guard let opening = try? link.receive(), let configuration = configuration(opening) else { return 2 }
         guard opening["version"]?.integer == version else {
@@ -40,7 +43,7 @@ public enum LoaderMain {
             link.waitForEnd()
             kill(getpid(), SIGKILL)
         }
-        LoaderService(link, configuration).run()
+        LoaderService(link, configuration).run(trim: trim)
         return 0
     }
 

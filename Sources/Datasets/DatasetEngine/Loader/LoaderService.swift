@@ -48,13 +48,14 @@ final class LoaderService: Sendable {
 
     var steadyMS: Int64 { Int64(configuration.clock.monotonicNanos() / 1_000_000) }
 
-    /// Answers until the link ends.
-    func run() {
+    /// Answers until the link ends. `trim` returns freed memory to the system.
+    func run(trim: () -> Void = {}) {
         while let request = try? link.receive() {
             var answer = attempt(request)
             // Extensions are asked for before the engine hears of a plan, so the request can begin again.
             while database.closeOutgrown(), answer["error"]?.isNull == false { answer = attempt(request) }
             guard (try? link.send(answer)) != nil else { return }
+            if !link.waitForMessage(milliseconds: DatasetLimits.loaderTrimMS) { trim() }
         }
     }
 

@@ -69,6 +69,11 @@ struct PollSchedule: Sendable {
         dueMS = nowMS + (periodMS ?? 0)
     }
 
+    /// nil if it is not polled again.
+    var nextPollMS: Int64? { periodMS != nil || failures > 0 ? dueMS : nil }
+
+    mutating func advance(to timeMS: Int64) { dueMS = min(dueMS, timeMS) }
+
     /// A dataset without a period is polled again only while it failed.
     func isDue(_ nowMS: Int64) -> Bool { nowMS >= dueMS && (periodMS != nil || failures > 0) }
 

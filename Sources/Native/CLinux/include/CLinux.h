@@ -45,9 +45,12 @@ const void *lbx_find(const void *bytes, size_t count, const void *what, size_t w
 // Processors the calling thread may run on; 1 where that cannot be told.
 int lbx_processors(void);
 
-// Asks for turns of so many nanoseconds on the processor for the calling thread: the shorter they are, the sooner it gets one when it
-// wakes beside others that want it. 0 when it worked; kernels before 6.12 know no such wish.
-int lbx_shorten_turns(uint64_t nanos);
+// Asks for turns of so many nanoseconds on the processor for a thread (0: the caller): the shorter they are, the sooner
+// it gets one when it wakes beside others that want it. 0 when it worked; kernels before 6.12 know no such wish.
+int lbx_set_time_slice(int thread, uint64_t nanos);
+
+// A descriptor of zeroed memory that nobody can shrink under another process's mapping; -1 on failure.
+int lbx_shared_memory(long bytes);
 
 // The processor the calling thread runs on now; -1 when that cannot be told.
 int lbx_current_processor(void);

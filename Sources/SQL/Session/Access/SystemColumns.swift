@@ -170,7 +170,8 @@ struct SystemColumns: Sendable {
             all: """
                 name memory_bytes cpu concurrency queue statement_timeout_ms max_scan_rows max_result_rows max_datasets
                 max_epochs connections cpu_reserved dataset_memory_bytes enforcement processors memory_limit_bytes
-                max_cpu_time_ms on_limit
+                max_cpu_time_ms on_limit auto_suspend_ms resume_wait_ms state kept_awake_by process_memory_bytes
+                cpu_time_ms
                 """,
             owner: "folders buckets hosts"),
         "unmirrored": .init(all: "tenant catalog", administrators: "source column_name reason"),

@@ -131,8 +131,11 @@ struct AdministrationHandler: StatementWork {
         switch statement {
         case .createTenant(let name, let ifNotExists, let options):
             if ifNotExists, principals.tenant(name.name) != nil { return exists("tenant", name) }
-            let tenant = try TenantRecord.make(name: name.name, options: options.map(\.spec))
-            try await blocking { () throws(LeibrixError) in
+            var tenant = try TenantRecord.make(name: name.name, options: options.map(\.spec))
+            if !options.contains(where: { $0.spec.name == "auto_suspend" }) {
+                tenant.autoSuspendMS = keeper?.defaultAutoSuspendMS(for: tenant)
+            }
+            try await blocking { [tenant] () throws(LeibrixError) in
                 try keeper?.check(tenant)
                 try principals.createTenant(tenant)
             }

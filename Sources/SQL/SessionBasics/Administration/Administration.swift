@@ -36,6 +36,11 @@ public protocol DatasetAdministration: AnyObject, Sendable {
     func notReady(_ name: String) -> LeibrixError?
     /// Returns nil unless the dataset serves rows while its refreshes fail.
     func staleDataset(_ name: DatasetName) -> StaleDataset?
+    /// Those whose refresh was due when the tenant resumed, and has not ended. Usually it costs one atomic read.
+    var resumingDatasets: [String] { get }
+    /// Waits for that refresh, as long as the tenant's `resume_wait` allows. Returns nil if it has ended.
+    func awaitResume(of name: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError) -> StaleDataset?
     /// Whether the dataset's source may answer while it is not READY.
     func hasFallback(_ name: String) -> Bool
     /// Whether its source runs queries itself.
@@ -72,6 +77,12 @@ extension DatasetAdministration {
 
     public func notReady(_ name: String) -> LeibrixError? { nil }
     public func staleDataset(_ name: DatasetName) -> StaleDataset? { nil }
+    public var resumingDatasets: [String] { [] }
+    public func awaitResume(of name: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+        async throws(LeibrixError) -> StaleDataset?
+    {
+        nil
+    }
     public func hasFallback(_ name: String) -> Bool { false }
     public func recentRows(_ name: String, rowsMax: Int) -> String? { nil }
     public func limitAction(_ name: String) -> LimitAction? { nil }

@@ -1,6 +1,6 @@
 package import Base
 package import Catalog
-internal import DatasetEngine
+package import DatasetEngine
 internal import DuckDBKit
 
 /// Warns a session once of each dataset that it reads while its refreshes fail, and again after a new outage.
@@ -8,19 +8,28 @@ package struct StaleDatasetWarnings {
     /// By dataset: the last successful refresh before the outage that the session knows of.
     private var known: [String: Int64] = [:]
 
+    /// Those for whose refresh the statement has waited in vain. It may end before the statement does.
+    private var overdue: [String: StaleDataset] = [:]
+
+    package mutating func note(overdue dataset: StaleDataset) { overdue[dataset.spec.name] = dataset }
+
     /// A cause can quote values and paths, so only users for whom `readsWhole` holds get it.
     package mutating func take(
         for plan: EnginePlan, _ datasets: (any DatasetAdministration)?, readsWhole: (DatasetSpec) -> Bool
     ) -> [LeibrixError] {
         var warnings: [LeibrixError] = []
+        defer { if !overdue.isEmpty { overdue = [:] } }
         for relation in plan.description.datasetFacts?.relations ?? [] where relation.isDataset {
-            guard let stale = datasets?.staleDataset(DatasetName(schema: relation.schema, name: relation.name)),
+            let name = DatasetName(schema: relation.schema, name: relation.name)
+            let failing: StaleDataset? = datasets?.staleDataset(name)
+            let cause: String = failing == nil ? "its refresh has not ended yet" : "its refreshes fail"
+            guard let stale = failing ?? (overdue.isEmpty ? nil : overdue[name.key]),
                 known.updateValue(stale.sinceMicros, forKey: stale.spec.name) != stale.sinceMicros
             else { continue }
             warnings.append(
                 LeibrixError(
                     .notReady,
-                    "dataset \"\(relation.shownName)\" may be stale: its refreshes fail, and the last successful one "
+                    "dataset \"\(relation.shownName)\" may be stale: \(cause), and the last successful one "
                         + "was \(Self.age(seconds: stale.ageSeconds)) ago",
                     detail: readsWhole(stale.spec) ? stale.failure.message : nil,
                     hint: "It is tried again by itself. leibrix.datasets shows its state.", sqlState: "01000"))

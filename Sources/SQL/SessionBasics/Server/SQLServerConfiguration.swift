@@ -51,6 +51,8 @@ public struct SQLServerConfiguration: Sendable {
     /// For tests: the name of a `PlantedFault`.
     package var fault: String?
     package var storesSubqueries: Bool = false
+    /// For a tenant that resumes: saved statements run again one a second.
+    package var relearnsSlowly: Bool = false
 
     public init() {}
 

@@ -3,6 +3,8 @@ public import Catalog
 
 /// What the composition does when tenants come, change and go. Called on a pool's thread, after the change is recorded; blocks.
 public protocol TenantKeeper: AnyObject, Sendable {
+    /// The `auto_suspend` of a new tenant whose statement names none.
+    func defaultAutoSuspendMS(for tenant: TenantRecord) -> Int64?
     /// Before a tenant is made or altered: throws for bounds that it cannot have.
     func check(_ tenant: TenantRecord) throws(LeibrixError)
     func tenantAltered(_ tenant: TenantRecord) throws(LeibrixError)

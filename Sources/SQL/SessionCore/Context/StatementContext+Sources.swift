@@ -1,6 +1,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import DatasetEngine
 internal import DuckDBKit
 internal import Platform
 internal import QueryExecution
@@ -30,8 +31,17 @@ extension StatementContext {
 }
 
 extension StatementContext {
-    /// Keeps answers from going back in time when a client comes from a worker with newer data.
-    func awaitCurrentDatasets(_ plan: EnginePlan, _ cluster: any ClusterCoordinator) async throws(LeibrixError) {
+    /// Waits for the refreshes that were due when the tenant resumed. In a cluster it also keeps answers from going
+    /// back in time when a client comes from a worker with newer data.
+    func awaitCurrentDatasets(_ plan: EnginePlan) async throws(LeibrixError) {
+        guard let datasets = server.datasets else { return }
+        for dataset in datasets.resumingDatasets where mayRead(Describer.lastName(dataset).lowercased(), plan) {
+            let overdue: StaleDataset? = try await tracked { (control) async throws(LeibrixError) in
+                try await datasets.awaitResume(of: dataset) { () throws(LeibrixError) in try control.check() }
+            }
+            if let overdue { session.staleReads.warnings.note(overdue: overdue) }
+        }
+        guard let cluster = server.configuration.cluster else { return }
         for dataset in cluster.staleDatasets where mayRead(Describer.lastName(dataset).lowercased(), plan) {
             try await tracked { (control) async throws(LeibrixError) in
                 try await cluster.catchUp(dataset) { () throws(LeibrixError) in try control.check() }

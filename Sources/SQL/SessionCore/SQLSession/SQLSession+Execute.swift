@@ -36,6 +36,7 @@ extension SQLSession {
 
     /// One attempt at a statement.
     func attempt(_ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) -> Step<SQLExecution> {
+        ProcessActivity.note()
         try requireValues(statement, parameters)
         // What others have committed meanwhile may be a new view in the place of the one that a change goes through.
         tables?.renewDefinitions()
@@ -58,7 +59,7 @@ extension SQLSession {
             return .done(try begin(modes, tag: isStart ? "START TRANSACTION" : "BEGIN"))
         case .engine(let query) where query.isPlain && query.description.datasetFacts?.readsOnlyDatasets == true:
             // Looking for its cached result changes nothing that a restart would have to undo, and never waits.
-            guard server.configuration.cluster == nil else { break }
+            guard server.configuration.cluster == nil, server.datasets?.resumingDatasets.isEmpty != false else { break }
             if case .cursor = query.parsed.statement { break }
             plannedNanos = statement.takePlanningNanos()
             try enterTransaction(query.parsed)
@@ -139,7 +140,7 @@ extension SQLSession {
     package func query(
         _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool = false, isCursor: Bool = false
     ) async throws(LeibrixError) -> SQLExecution {
-        if let cluster = server.configuration.cluster { try await context.awaitCurrentDatasets(plan, cluster) }
+        try await context.awaitCurrentDatasets(plan)
         return try await beginQuery(plan, parameters, tag: tag, isInner: isInner, isCursor: isCursor).finished()
     }
 

@@ -94,7 +94,7 @@ extension SQLSession {
     func startRows(
         of plan: EnginePlan, _ parameters: [Value], _ control: StatementControl, exempt: [TableID]
     ) async throws(LeibrixError) -> Engine.Started {
-        if let cluster = server.configuration.cluster { try await context.awaitCurrentDatasets(plan, cluster) }
+        try await context.awaitCurrentDatasets(plan)
         try context.privileges.requireReadable(plan, except: exempt)
         context.privileges.noteReads(plan, try tableTransaction())
         let resolved = try resolve(plan.rewritten.references, parameters)

@@ -7,7 +7,8 @@ extension SQLServer {
     /// From now on what statements teach is saved in `folder`, and what is there is learned again in the background.
     package func keepRecipes(in folder: String) {
         engine.keepRecipes(
-            in: folder, database: configuration.database, release: configuration.productVersion, metrics
+            in: folder, database: configuration.database, release: configuration.productVersion,
+            isPaced: configuration.relearnsSlowly, metrics
         ) { [weak self] role in self?.access(of: role) }
     }
 

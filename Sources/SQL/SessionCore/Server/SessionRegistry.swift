@@ -119,6 +119,7 @@ package final class SessionRegistry: Sendable {
     package func session(number: Int32) -> SQLSession? { state.withLock { $0.sessions[number] } }
 
     func close(_ number: Int32) {
+        ProcessActivity.note()
         // The session ends where nobody waits for the lock.
         let gone = state.withLock { state -> (any Sendable)? in
             if let away = state.away.removeValue(forKey: number) {

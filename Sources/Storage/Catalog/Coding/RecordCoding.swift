@@ -82,6 +82,8 @@ extension TenantRecord: ControlRecordCoding {
         if let isolation { members.append(JSON.Member("isolation", .string(isolation.rawValue))) }
         if let onLimit { members.append(JSON.Member("on_limit", .string(onLimit.rawValue))) }
         if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
+        if let autoSuspendMS { members.append(JSON.Member("auto_suspend_ms", .integer(autoSuspendMS))) }
+        if let resumeWaitMS { members.append(JSON.Member("resume_wait_ms", .integer(resumeWaitMS))) }
         if let databaseAlias { members.append(JSON.Member("database_alias", databaseAlias.json)) }
         if let sourceCollations { members.append(JSON.Member("source_collations", .string(sourceCollations))) }
         if !databases.isEmpty { members.append(JSON.Member("databases", .array(databases))) }
@@ -100,6 +102,7 @@ extension TenantRecord: ControlRecordCoding {
             for (name, path) in TenantPlaces.members { known[keyPath: path] = (stored[name]?.array ?? []).compactMap(\.string) }
             places = known
         }
+        (autoSuspendMS, resumeWaitMS) = (json["auto_suspend_ms"]?.integer, json["resume_wait_ms"]?.integer)
         databaseAlias = DatabaseAlias(json: json["database_alias"])
         sourceCollations = json["source_collations"]?.string
         databases = (json["databases"]?.array ?? []).compactMap { json in

@@ -9,6 +9,10 @@ public struct TenantRecord: Sendable, Hashable {
     /// Where everything lives until other tenants are made.
     public static let defaultName = "default"
 
+    public static let defaultResumeWaitMS: Int64 = 10_000
+    public static let autoSuspendRangeMS: ClosedRange<Int64> = 100...30 * 86_400_000
+    private static let resumeWaitRangeMS: ClosedRange<Int64> = 0...3_600_000
+
     public var name: String
     public var memoryBytes: Int64?
     public var cpu: Int64?
@@ -27,6 +31,10 @@ public struct TenantRecord: Sendable, Hashable {
     public var maxEpochs: Int64?
     /// Sessions at a time.
     public var connections: Int64?
+    /// Its process ends after this time without a connection; nil: never.
+    public var autoSuspendMS: Int64?
+    /// How long statements wait for the refreshes that are due when it resumes; nil: `defaultResumeWaitMS`.
+    public var resumeWaitMS: Int64?
     /// nil: any, as the default tenant may. A tenant of a release that had no such bounds gets its own when the server starts.
     public var places: TenantPlaces?
     /// nil: as the server says for all.
@@ -44,7 +52,7 @@ public struct TenantRecord: Sendable, Hashable {
     public static let optionNames = [
         "cpu_reserved", "dataset_memory", "dialect", "max_cpu_time", "on_limit",
         "memory", "cpu", "concurrency", "queue", "statement_timeout", "max_scan_rows", "max_result_rows", "max_datasets",
-        "max_epochs", "connections", "isolation",
+        "max_epochs", "connections", "isolation", "auto_suspend", "resume_wait",
     ]
 
     public func database(_ name: String) -> DatabaseRecord? { databases.first { $0.name == name } }
@@ -101,6 +109,8 @@ public struct TenantRecord: Sendable, Hashable {
             if option.name == "max_cpu_time" { record.maxCPUTimeMS = nil }
             if option.name == "on_limit" { record.onLimit = nil }
             if option.name == "dialect" { record.dialect = nil }
+            if option.name == "auto_suspend" { record.autoSuspendMS = nil }
+            if option.name == "resume_wait" { record.resumeWaitMS = nil }
         }
         for (name, path) in counts where reader.has(name) {
             record[keyPath: path] = try reader.integer(name, in: (name == "queue" ? 0 : 1)...Int64.max)
@@ -118,9 +128,25 @@ public struct TenantRecord: Sendable, Hashable {
             }
             record.isolation = isolation
         }
+        try record.readSuspension(options, &reader)
         record.onLimit = try reader.limitAction() ?? record.onLimit
         record.dialect = try reader.dialect() ?? record.dialect
         try reader.finish(allowed: Self.optionNames + TenantPlaces.optionNames)
         return record
+    }
+
+    private mutating func readSuspension(_ options: [SpecOption], _ reader: inout OptionReader) throws(LeibrixError) {
+        let durations: [(String, WritableKeyPath<Self, Int64?>, ClosedRange<Int64>, String)] = [
+            ("auto_suspend", \.autoSuspendMS, Self.autoSuspendRangeMS, "a duration from '100ms' to '30 days', or NULL"),
+            ("resume_wait", \.resumeWaitMS, Self.resumeWaitRangeMS, "a duration from '0s' to '1 hour', or NULL"),
+        ]
+        for (name, path, range, expected) in durations {
+            guard let option = options.first(where: { $0.name == name }), let duration = try reader.duration(name)
+            else { continue }
+            guard duration.months == 0, range.contains(duration.milliseconds) else {
+                throw OptionReader.invalid(option, takes: expected)
+            }
+            self[keyPath: path] = duration.milliseconds
+        }
     }
 }

@@ -50,7 +50,7 @@ public final class PrincipalDirectory: Sendable {
             source.follow { [weak self] in self?.heard($0, $1) }
             return
         }
-        let loaded = try store.load()
+        let loaded = try store.load(.definitions)
         var state = State(tenants: loaded.tenants, users: loaded.users)
         if state.users.isEmpty {
             let tenant = TenantRecord(name: TenantRecord.defaultName)

@@ -19,7 +19,7 @@ public final class ControlStoreShare: Sendable {
     /// Answers a call of `LinkedControlStore`; nil for any other. Blocks.
     public func answer(_ name: String, _ argument: JSON) throws(LeibrixError) -> JSON? {
         switch name {
-        case "store.load": return try load()
+        case "store.load": return try load(hasEpochs: argument.bool ?? true)
         case "store.version": return .integer(try store.nextVersion())
         case "store.commit":
             let writes = (argument.array ?? []).compactMap { ControlWrite(json: $0) }
@@ -41,8 +41,8 @@ public final class ControlStoreShare: Sendable {
     /// A change of the directory as the process is told of it.
     public func note(_ write: ControlWrite, _ version: UInt64) -> JSON { ["write": (shown(write) ?? write).json, "version": .integer(Int64(version))] }
 
-    private func load() throws(LeibrixError) -> JSON {
-        let all = try store.load()
+    private func load(hasEpochs: Bool) throws(LeibrixError) -> JSON {
+        let all = try store.load(ControlScope(tenant: tenant, settings: settings, hasEpochs: hasEpochs))
         var records: [ControlRecord] = all.catalogs.values.map { .catalog($0) } + all.datasets.values.map { .dataset($0) } + all.epochs.map { .epoch($0) }
         records += all.settings.map { .setting(name: $0.key, value: $0.value) }
         return ["revision": .integer(all.revision), "records": .array(records.filter { isOwn($0.key) }.map { ControlWrite.put($0).json })]

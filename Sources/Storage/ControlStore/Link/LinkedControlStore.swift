@@ -22,8 +22,10 @@ public final class LinkedControlStore: ControlStore {
 
     public init(_ link: CallLink) { self.link = link }
 
-    public func load() throws(LeibrixError) -> ControlState {
-        let answer = try link.call("store.load")
+    public func load() throws(LeibrixError) -> ControlState { try load(ControlScope()) }
+
+    public func load(_ scope: ControlScope) throws(LeibrixError) -> ControlState {
+        let answer = try link.call("store.load", .bool(scope.hasEpochs))
         var state = ControlState()
         state.revision = answer["revision"]?.integer ?? 0
         for json in answer["records"]?.array ?? [] {

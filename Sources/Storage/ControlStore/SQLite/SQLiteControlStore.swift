@@ -60,11 +60,26 @@ public final class SQLiteControlStore: ControlStore {
         return try bump(database, "fence")
     }
 
-    public func load() throws(LeibrixError) -> ControlState {
-        try locked { database throws(LeibrixError) in
+    public func load() throws(LeibrixError) -> ControlState { try load(ControlScope()) }
+
+    public func load(_ scope: ControlScope) throws(LeibrixError) -> ControlState {
+        // No UTF-8 has the byte FF, so it sorts after every path with the prefix. An epoch's tenant follows "tenants/".
+        let sql: String = """
+            SELECT path, kind, value FROM records WHERE path >= ?1 AND path < ?1 || x'ff' AND (kind <> 'epoch'
+              OR ?2 AND substr(path, 9, instr(substr(path, 9), '/') - 1) NOT IN (SELECT value FROM json_each(?3)))
+            ORDER BY path
+            """
+        let prefixes: [String]? = scope.tenant.map { name, settings in
+            ["tenants/\(ControlKey.part(name))/"] + settings.map { ControlKey.setting($0).path }
+        }
+        let omitted: String = JSON.array(scope.tenantsWithoutEpochs.map { .string(ControlKey.part($0)) }).text()
+        return try locked { database throws(LeibrixError) in
             var state = ControlState()
             state.revision = try Self.number(database, "revision")
-            for row in try database.run("SELECT path, kind, value FROM records ORDER BY path") {
+            let rows = try (prefixes ?? [""]).map { (prefix) throws(LeibrixError) in
+                try database.run(sql, [.text(prefix), .integer(scope.hasEpochs ? 1 : 0), .text(omitted)])
+            }
+            for row in rows.joined() {
                 guard let kind = row[1].text, let value = row[2].text, let record = ControlRecord(kind: kind, value: value) else {
                     throw LeibrixError(
                         .io, "the control store holds a record that cannot be read: \(row[0].text ?? "")",

@@ -9,6 +9,8 @@ public protocol ControlStore: AnyObject, Sendable {
     var fence: Int64 { get }
     /// Everything, at one revision.
     func load() throws(LeibrixError) -> ControlState
+    /// At least the records in `scope`.
+    func load(_ scope: ControlScope) throws(LeibrixError) -> ControlState
     /// Applies all writes or none, durably, and returns the new revision. Throws `directoryLocked` when fenced off.
     @discardableResult
     func commit(_ writes: [ControlWrite]) throws(LeibrixError) -> Int64
@@ -16,6 +18,28 @@ public protocol ControlStore: AnyObject, Sendable {
     func nextVersion() throws(LeibrixError) -> Int64
     /// Lets the next opener in; from then on commits of this one fail.
     func close()
+}
+
+extension ControlStore {
+    public func load(_ scope: ControlScope) throws(LeibrixError) -> ControlState { try load() }
+}
+
+/// The records that a reader needs. A server with many tenants has too many epochs to decode them for nothing.
+public struct ControlScope: Sendable {
+    /// Everything but epochs.
+    package static let definitions = ControlScope(hasEpochs: false)
+
+    /// nil for all records. Otherwise its catalogs, datasets and epochs, and the settings with one of these prefixes.
+    let tenant: (name: String, settings: [String])?
+    let hasEpochs: Bool
+    let tenantsWithoutEpochs: [String]
+
+    package init(
+        tenant: String? = nil, settings: [String] = [], hasEpochs: Bool = true, tenantsWithoutEpochs: [String] = []
+    ) {
+        self.tenant = tenant.map { ($0, settings) }
+        (self.hasEpochs, self.tenantsWithoutEpochs) = (hasEpochs, tenantsWithoutEpochs)
+    }
 }
 
 public enum ControlWrite: Sendable, Hashable {

@@ -47,24 +47,40 @@ extension LogCore {
         allocatorBell.ring()
     }
 
-    /// The writer's thread: sleeps until records wait, lets unhurried ones gather, writes. Ends with the log.
-    func runWriter() {
+    /// The writer's thread: sleeps until records wait, lets unhurried ones gather, writes.
+    /// Returns true when the log has ended, and false when it is only idle.
+    func runWriter() -> Bool {
         // Every commit waits for this thread.
         Cores.shortenTurns()
         var vigil = Vigil()
+        if !isUrgent { gather() }
         while true {
             switch writeGroup() {
             case .wrote: vigil.wrote(upTo: state.withLock { $0.counts.records })
-            case .failed: return
+            case .failed: return true
             case .stalled:
-                if state.withLock({ $0.isClosed }) { return giveUp() }
+                if state.withLock({ $0.isClosed }) {
+                    giveUp()
+                    return true
+                }
                 Pause.milliseconds(LogLimits.fullDiskPauseMS)
             case .idle:
-                if state.withLock({ $0.isClosed && $0.pending.isEmpty }) { return giveUp() }
-                if !vigil.isKept() || !vigil.ended(found: recordComes()) { writerBell.wait() }
+                if state.withLock({ $0.isClosed && $0.pending.isEmpty }) {
+                    giveUp()
+                    return true
+                }
+                if !vigil.isKept() || !vigil.ended(found: recordComes()) {
+                    guard writerBell.waitOrEnd() else { return false }
+                }
                 if !isUrgent { writerBell.wait(milliseconds: configuration.flushDelayMS) }
             }
         }
+    }
+
+    /// For a thread that has just started: the ring that started it is still there, and would end the first wait.
+    private func gather() {
+        writerBell.wait(milliseconds: 0)
+        if !isUrgent { writerBell.wait(milliseconds: configuration.flushDelayMS) }
     }
 
     /// Whether a record comes while the writer looks for it. Rings may be old ones.
@@ -87,12 +103,13 @@ extension LogCore {
         for body in bodies { body(LogCore.closed) }
     }
 
-    /// The allocator's thread.
-    func runAllocator() {
+    /// The allocator's thread. Returns as `runWriter` does.
+    func runAllocator() -> Bool {
         while state.withLock({ !$0.isClosed && $0.failure == nil }) {
             allocate()
-            allocatorBell.wait()
+            guard allocatorBell.waitOrEnd() else { return false }
         }
+        return true
     }
 }
 

@@ -16,8 +16,8 @@ final class LogCore: Sendable {
     let allocation: Lock<Allocation>
     /// Everything below is on stable storage.
     let durable: Atomic<UInt64>
-    let writerBell = Doorbell()
-    let allocatorBell = Doorbell()
+    let writerBell = DemandThread(name: "wal")
+    let allocatorBell = DemandThread(name: "wal")
     private let lock: Lock<(any Sendable & AnyObject)?>
 
     struct Writer {

@@ -93,8 +93,11 @@ struct LogOpening {
     private func wipe(behind tail: LSN, to newest: UInt64) throws(LeibrixError) {
         var leftovers: [LSN] = []
         for index in geometry.segment(of: tail)...max(newest, geometry.segment(of: tail)) where index <= newest {
-            let bytes = try disk.openFile(path(ofSegment: index), .read).read(Int(geometry.segmentBytes), at: 0)
+            let file: any DiskFile = try disk.openFile(path(ofSegment: index), .read)
             let from = max(tail, geometry.firstFrame(ofSegment: index))
+            // Reading a log that was never written would be a sixth of a tenant's start.
+            if file.isBlank(from: geometry.offset(of: from)) { continue }
+            let bytes = try file.read(Int(geometry.segmentBytes), at: 0)
             for offset in FrameHeader.candidates(in: bytes, from: geometry.offset(of: from)) {
                 let position = LSN(rawValue: geometry.start(ofSegment: index).rawValue + UInt64(offset))
                 guard let frame = FrameHeader.peek(bytes, at: offset, position: position, geometry: geometry),

@@ -2,14 +2,13 @@
 //
 // Committers append from wherever they run, an event loop included: appending copies bytes under a lock and never waits for
 // the disk. One thread writes what has gathered as a group, syncs once, and tells everybody whose records it covered; while it
-// syncs, the next group gathers. A second thread makes segment files ahead of their use.
+// syncs, the next group gathers. A second thread makes segment files ahead of their use. An idle log has neither.
 public import Base
 internal import Platform
 internal import Synchronization
 
 public final class WriteAheadLog: Sendable {
     let core: LogCore
-    private let threads = BlockingPool(name: "wal", threads: 2)
     private let writerEnd = Doorbell()
     private let allocatorEnd = Doorbell()
     private let hasEnded = Atomic<Bool>(false)
@@ -24,13 +23,15 @@ public final class WriteAheadLog: Sendable {
     ) throws(LeibrixError) {
         core = try LogCore.opened(configuration, from: from, replay: replay)
         let (core, writerEnd, allocatorEnd) = (core, writerEnd, allocatorEnd)
-        threads.start {
-            core.runWriter()
+        core.writerBell.setLoop {
+            guard core.runWriter() else { return false }
             writerEnd.ring()
+            return true
         }
-        threads.start {
-            core.runAllocator()
+        core.allocatorBell.setLoop {
+            guard core.runAllocator() else { return false }
             allocatorEnd.ring()
+            return true
         }
     }
 

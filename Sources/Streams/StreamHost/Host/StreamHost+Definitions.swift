@@ -128,6 +128,7 @@ extension StreamHost {
 
     /// One definition at a time.
     func defining<T>(_ body: () throws(LeibrixError) -> T) throws(LeibrixError) -> T {
+        defer { ticks.noteDefinitions(of: self) }
         let result = definitions.withLock { _ -> Result<T, LeibrixError> in
             do throws(LeibrixError) { return .success(try body()) } catch { return .failure(error) }
         }

@@ -107,6 +107,7 @@ extension StreamHost {
 
     private func enter(_ number: Int64, _ micros: Int64, _ end: LSN?) {
         moment.enter(number, micros: micros)
+        ProcessActivity.note()
         tasks.scheduler?.begin(record: number, micros: micros)
         state.withLock { state in
             state.position = number
@@ -168,6 +169,7 @@ extension StreamHost {
                 return state.asksLookups
             }
             moment.enter(number, micros: moment.next(by: configuration.clock))
+            ProcessActivity.note()
             tasks.scheduler?.begin(record: number, micros: moment.micros)
             if checkpointStore != nil { countRecord() }
             push(handle)

@@ -31,7 +31,9 @@ extension StreamHost {
     private func storedObjects() throws(LeibrixError) -> [StreamObject] {
         var objects: [StreamObject] = []
         var unread: Int64 = 0
-        for (name, value) in try store.load().settings where name.hasPrefix(keyPrefix) {
+        let stored: ControlState = try store.load(
+            ControlScope(tenant: configuration.tenant, settings: [keyPrefix], hasEpochs: false))
+        for (name, value) in stored.settings where name.hasPrefix(keyPrefix) {
             let json = try? JSON.parse(value)
             if let object = json.flatMap({ StreamObject(json: $0) }) {
                 objects.append(object)

@@ -149,7 +149,6 @@ public final class StreamHost: @unchecked Sendable {
     var handlesVersion = 0
     var log: WriteAheadLog?
     var checkpointStore: CheckpointStore?
-    private var ticker: Ticker?
     /// Of sources with a connector.
     let runners = Lock<[String: SourceRunner]>([:])
     let relations = Lock<RelationCatalog?>(nil)
@@ -250,26 +249,12 @@ public final class StreamHost: @unchecked Sendable {
         interruptions.noteStart()
         startRunners()
         background.start { [weak self] in self?.followMissing() }
-        let clock = configuration.clock
-        let last = Lock(clock.monotonicNanos())
-        ticker = Ticker(name: "stream-clock", milliseconds: StreamHostLimits.tickMS) { [weak self] in
-            guard let self else { return }
-            ticks.tick(self)
-            wakeSinks()
-            StreamMemory(self).tick()
-            let now = clock.monotonicNanos()
-            let isDue = last.withLock { last -> Bool in
-                guard now &- last >= UInt64(configuration.checkpointMS) * 1_000_000 else { return false }
-                last = now
-                return true
-            }
-            if isDue { background.start { [weak self] in self?.checkpointIfChanged() } }
-        }
+        ticks.start(self)
     }
 
     /// Writes a last checkpoint and closes the log. Blocks.
     public func close() {
-        ticker?.stop()
+        ticks.stop()
         stopRunners()
         let isFirst = state.withLock { state in
             defer { state.isClosed = true }

@@ -18,7 +18,7 @@ package struct StreamMemory: Sendable {
         fileprivate let pool = BlockingPool(name: "stream-memory", threads: 1)
         fileprivate let isScheduled = Atomic<Bool>(false)
         /// The limit was raised, or the host has just started.
-        fileprivate let wantsRetry = Atomic<Bool>(true)
+        let wantsRetry = Atomic<Bool>(true)
     }
 
     fileprivate static let reason = "the streams outgrew their memory limit"

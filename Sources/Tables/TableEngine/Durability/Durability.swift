@@ -8,6 +8,8 @@ internal import Synchronization
 internal import WriteAheadLog
 
 final class Durability: Sendable {
+    private static let checkMS: Int = 200
+
     let log: TableLog
     let checkpointer: Checkpointer
     let faults: TableFaults
@@ -17,7 +19,7 @@ final class Durability: Sendable {
     let hasDroppedRows = Atomic<Bool>(false)
     /// A checkpoint is due, however short the log, until one has this commit. 0: none is.
     private let wantedCommit = Atomic<UInt64>(0)
-    private let ticker = Lock<Ticker?>(nil)
+    private let timers: TableTimers
 
     static func tables(_ directory: String) -> String { directory + "/tables" }
     static func wal(_ directory: String) -> String { directory + "/wal" }
@@ -27,6 +29,7 @@ final class Durability: Sendable {
         let configuration = engine.configuration
         let disk = configuration.disk
         faults = TableFaults(named: configuration.fault)
+        timers = engine.timers
         engine.isRecovering.store(true, ordering: .relaxed)
         let tables = Self.tables(directory)
         try disk.createDirectory(tables)
@@ -68,31 +71,40 @@ final class Durability: Sendable {
     /// Checkpoints by themselves, as the log grows.
     func start(_ engine: TableEngine) {
         let resting = Resting()
-        ticker.withLock {
-            $0 = Ticker(name: "checkpoints", milliseconds: 200) { [weak engine, checkpointer, log, resting] in
-                guard let engine, resting.isOver(engine.configuration.clock) else { return }
-                // On a full disk the space of dropped tables is needed now.
-                let hasDropped = engine.durability?.hasDroppedRows.exchange(false, ordering: .acquiring) == true
-                let loan = hasDropped ? engine.configuration.borrowDiskSpace() : nil
-                defer { withExtendedLifetime(loan) {} }
-                let wanted = engine.durability?.takeWantedCommit(published: engine.snapshot)
-                guard loan != nil || wanted != nil || checkpointer.logBytes > Self.logBytesMax(engine) else { return }
-                do throws(LeibrixError) {
-                    try checkpointer.run(engine)
-                } catch {
-                    if hasDropped { engine.durability?.hasDroppedRows.store(true, ordering: .releasing) }
-                    if let wanted { engine.durability?.requestCheckpoint(covering: wanted) }
-                    // The log is whole, so nothing is lost: it is tried again a little later.
-                    resting.begin(engine.configuration.clock)
-                    if let failure = log.log.status.failure { engine.refuseWrites(failure) }
-                    Log.warning("a checkpoint failed", .text("error", error.description))
-                }
-            }
+        timers.start(.checkpoints, periodMS: Self.checkMS) { [weak engine] in
+            guard let engine, let durability = engine.durability else { return nil }
+            guard resting.isOver(engine.configuration.clock) else { return Self.checkMS }
+            durability.checkpointIfDue(engine, resting)
+            // The log also grows within a transaction.
+            let isPending: Bool = engine.snapshots.count > 0 || !resting.isOver(engine.configuration.clock)
+            return isPending ? Self.checkMS : nil
+        }
+    }
+
+    private func checkpointIfDue(_ engine: TableEngine, _ resting: Resting) {
+        // On a full disk the space of dropped tables is needed now.
+        let hasDropped = hasDroppedRows.exchange(false, ordering: .acquiring)
+        let loan = hasDropped ? engine.configuration.borrowDiskSpace() : nil
+        defer { withExtendedLifetime(loan) {} }
+        let wanted = takeWantedCommit(published: engine.snapshot)
+        guard loan != nil || wanted != nil || checkpointer.logBytes > Self.logBytesMax(engine) else { return }
+        do throws(LeibrixError) {
+            try checkpointer.run(engine)
+        } catch {
+            if hasDropped { hasDroppedRows.store(true, ordering: .releasing) }
+            if let wanted { requestCheckpoint(covering: wanted) }
+            // The log is whole, so nothing is lost: it is tried again a little later.
+            resting.begin(engine.configuration.clock)
+            if let failure = log.log.status.failure { engine.refuseWrites(failure) }
+            Log.warning("a checkpoint failed", .text("error", error.description))
         }
     }
 
     /// For changes that gain or free files out of proportion to their log.
-    func requestCheckpoint(covering commit: UInt64) { wantedCommit.max(commit, ordering: .relaxed) }
+    func requestCheckpoint(covering commit: UInt64) {
+        wantedCommit.max(commit, ordering: .relaxed)
+        timers.noteWork()
+    }
 
     private func takeWantedCommit(published: UInt64) -> UInt64? {
         let wanted = wantedCommit.load(ordering: .relaxed)
@@ -115,10 +127,7 @@ final class Durability: Sendable {
 
     /// Ends the checkpoints and the log: what was committed is durable when this returns.
     func close() {
-        ticker.withLock { ticker in
-            ticker?.stop()
-            ticker = nil
-        }
+        timers.stop(.checkpoints)
         log.log.close()
     }
 

@@ -307,6 +307,8 @@ extension TableEngine {
         }
         if let catalog { announce(catalog) }
         for resume in waiting { resume() }
+        timers.noteWork()
+        ProcessActivity.note()
         return isPublished
     }
 

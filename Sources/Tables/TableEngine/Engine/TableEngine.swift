@@ -86,7 +86,7 @@ public final class TableEngine: Sendable {
     let carriedLocks = Lock<[TransactionID: [(TableStore, RowID)]]>([:])
     let selfCheck = Lock(SelfCheck())
     let retained = Lock(RetainedTables())
-    let ticker = Lock<Ticker?>(nil)
+    let timers = TableTimers()
     let maintenanceRounds = Atomic<Int>(0)
     private let openedDurability = Lock<Durability?>(nil)
     private let refusal = Lock<LeibrixError?>(nil)
@@ -113,16 +113,17 @@ public final class TableEngine: Sendable {
         if configuration.loadsIndexesBehind, !configuration.holdsIndexLoading { durability.indexes.start() }
     }
 
-    /// Starts the thread that maintains the tables, every `maintenanceMS` of the configuration.
+    /// Maintains the tables from now on: every `maintenanceMS` of the configuration while transactions run.
     public func startMaintenance() {
-        let milliseconds = configuration.maintenanceMS > 0 ? configuration.maintenanceMS : 100
-        ticker.withLock { ticker in
-            if ticker == nil { ticker = Ticker(name: "tables", milliseconds: milliseconds) { [weak self] in self?.maintain() } }
+        let periodMS: Int = configuration.maintenanceMS > 0 ? configuration.maintenanceMS : 100
+        timers.start(.maintenance, periodMS: periodMS) { [weak self] in
+            self?.maintain()
+            return self?.nextMaintenanceMS(periodMS: periodMS)
         }
     }
 
     /// No round of maintenance begins after this.
-    public func stopMaintenance() { ticker.withLock { $0?.stop() } }
+    public func stopMaintenance() { timers.stop(.maintenance) }
 
     /// Begins to load the indexes where the configuration holds that.
     func loadIndexes() { durability?.indexes.start() }
@@ -161,6 +162,7 @@ public final class TableEngine: Sendable {
     public func begin(
         _ isolation: TransactionIsolation = .readCommitted, readOnly: Bool = false
     ) throws(LeibrixError) -> TableTransaction {
+        timers.noteWork()
         if isolation == .serializable { serializables.add(1, ordering: .sequentiallyConsistent) }
         while true {
             let version = published.withLock { $0 }

@@ -48,6 +48,20 @@ extension TableEngine {
         selfCheck.withLock { $0.notBefore = end + (end - start) * 20 }
     }
 
+    /// When `checkSome` next has something to do; nil while no table has changed since its check.
+    var nextCheckNanos: UInt64? {
+        let (known, clock): (SelfCheck, Clock) = (selfCheck.withLock { $0 }, configuration.clock)
+        var waitMicros: Int64?
+        for store in published.withLock({ $0 }).stores.values {
+            let (indexes, changes) = store.locked { ($0.indexes, $0.changes) }
+            for index in indexes where known.results[index.definition.id]?.changes != changes {
+                let age: Int64? = known.results[index.definition.id].map { abs(clock.wallMicros() - $0.micros) }
+                waitMicros = min(waitMicros ?? .max, age.map { max(SelfCheck.periodMicros - $0, 0) } ?? 0)
+            }
+        }
+        return waitMicros.map { max(known.notBefore, clock.monotonicNanos() + UInt64($0) * 1_000) }
+    }
+
     /// Compares the two sides of one index now; whether they are equal, nil when there was no transaction to be had.
     @discardableResult
     func check(_ store: TableStore, _ index: TableIndex) -> Bool? {

@@ -82,6 +82,9 @@ extension TableEngine {
         return Set(tables.keys)
     }
 
+    /// nil if no table has `retain`.
+    var nextExpiryNanos: UInt64? { retained.withLock { $0.tables.values.map(\.notBefore).min() } }
+
     private func continuePass(_ id: TableID, _ progress: inout RetentionProgress) {
         do throws(LeibrixError) {
             for _ in 0..<TableEngineLimits.expiryBatchesPerRound {

@@ -41,6 +41,14 @@ import Testing
         }
     }
 
+    @Test(.enabled(if: SeedRun.isSoak), arguments: [nil, 2])
+    func theCostOfTenantsIsMeasured(active: Int?) throws {
+        var context = context
+        context.tenantCost = TenantCostOptions(tenants: 3, active: active, skew: 1)
+        let figures = try Bench.run("tenants", context)[0].figures
+        #expect(figures.allSatisfy { $0.ours > 0 || $0.name.contains("percent") })
+    }
+
     @Test func figuresAreReportedBeforeTheBenchmarkEnds() throws {
         final class Lines: Sendable { let all = Mutex<[String]>([]) }
         var context = context
