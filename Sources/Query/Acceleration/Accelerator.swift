@@ -90,8 +90,8 @@ public final class Accelerator: Sendable {
 
     /// Large mirrors with indexes at their source are followed as soon as they are published there.
     package func followMirrors(in relations: RelationCatalog, tenant: String) {
-        relations.onTable.withLock { observer in
-            observer = { [weak self] table, name in
+        relations.tableObserver.withLock { observer in
+            observer = TableObserver { [weak self] table, name in
                 guard let self, learns, !table.sourceIndexes.isEmpty else { return }
                 scheduler.submit(JobTicket(.rollups, owner: self, tenant: tenant)) { [weak table] _ in
                     guard let table, table.facts().rows >= QueryFacts.tableRowsMin else { return }

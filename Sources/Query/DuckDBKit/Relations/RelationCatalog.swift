@@ -35,8 +35,7 @@ public final class RelationCatalog: @unchecked Sendable {
     private let published = Atomic<UInt64>(0)
     /// By name. Every DDL statement publishes all system relations again, with the same columns.
     private let systemShapes = Lock<[String: RelationSnapshot]>([:])
-    /// Is told of each table that everybody sees from now on, with its schema and name. It must not wait for the table.
-    package let onTable: Lock<(@Sendable (any AcceleratedRelation, String) -> Void)?> = Lock(nil)
+    package let tableObserver: Lock<TableObserver?> = Lock(nil)
 
     /// Of the last publication; each has a larger one.
     public var version: UInt64 { published.load(ordering: .acquiring) }
@@ -117,7 +116,7 @@ public final class RelationCatalog: @unchecked Sendable {
         guard version > 0 else { throw unsafe .taken(message) }
         published.max(version, ordering: .releasing)
         for case .live(let schema, let name, _, let table as any AcceleratedRelation) in changes where overlay == 0 {
-            onTable.withLock { $0 }?(table, schema + "." + name)
+            tableObserver.withLock { $0 }?.published(table, schema + "." + name)
         }
         return version
     }
@@ -241,5 +240,14 @@ extension LeibrixError {
     static func taken(_ message: UnsafeMutablePointer<CChar>?) -> LeibrixError {
         defer { unsafe free(message) }
         return .duckDB(unsafe message.map { unsafe String(cString: $0) } ?? "the scan shim gives no message")
+    }
+}
+
+/// Is told of each table that everybody sees from now on, with its schema and name. It must not wait for the table.
+package struct TableObserver: Sendable {
+    let published: @Sendable (any AcceleratedRelation, String) -> Void
+
+    package init(_ published: @escaping @Sendable (any AcceleratedRelation, String) -> Void) {
+        self.published = published
     }
 }
