@@ -19,7 +19,11 @@ OUTER_PAGES = {
     "SECURITY.md": "reference/vulnerabilities.md",
     "CONTRIBUTING.md": "contributing/how-to.md",
 }
-ASSETS = {"assets/manual.css": HERE / "manual.css", "assets/icon.svg": ROOT / "console/icon.svg"}
+ASSETS = {
+    "assets/manual.css": HERE / "manual.css",
+    "assets/questions.js": HERE / "questions.js",
+    "assets/icon.svg": ROOT / "console/icon.svg",
+}
 # A question about a symptom should find its page first. Contributors' pages are left out of the search.
 SEARCH_BOOSTS = {"operate/troubleshooting.md": 3, "reference/changelog.md": 0.3, "operate/upgrading.md": 0.5}
 LINK = re.compile(r"(?P<code>^```.*?^```|`[^`\n]*`)|\[(?P<text>[^\[\]]*)\]\((?P<target>[^)\s]+)\)", re.M | re.S)
@@ -86,7 +90,7 @@ def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
     """Links are relative to the repository. One to a file that the site lacks becomes its text."""
     place = page.file.src_uri
     source = next((path for path, known in OUTER_PAGES.items() if known == place), f"docs/{place}")
-    if place.startswith("contributing/") or place in ("README.md", "ARCHITECTURE.md"):
+    if place.startswith(("contributing/", "benchmarks/")) or place in ("README.md", "ARCHITECTURE.md"):
         page.meta["search"] = {"exclude": True}
     elif place in SEARCH_BOOSTS:
         page.meta["search"] = {"boost": SEARCH_BOOSTS[place]}

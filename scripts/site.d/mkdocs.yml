@@ -4,6 +4,7 @@ docs_dir: ../../docs
 use_directory_urls: false
 hooks: [hooks.py]
 extra_css: [assets/manual.css]
+extra_javascript: [assets/questions.js]
 
 theme:
   name: material

@@ -32,6 +32,9 @@ QUESTIONS = {
     "read from S3": "sources/object-stores",
     "connect a BI tool": "guides/dashboards",
     "each customer sees their own rows": "guides/customer-dashboards",
+    "how do I restore a cluster from backup": "operate/troubleshooting",
+    "replication slot is growing": "operate/troubleshooting",
+    "idle tenants use too much memory": "operate/troubleshooting",
 }
 
 
