@@ -7,7 +7,6 @@ package import Base
 package import Catalog
 internal import ClusterAdministration
 package import ClusterStore
-internal import Collations
 internal import Columnar
 internal import Confinement
 internal import ControlStore
@@ -378,8 +377,6 @@ package final class TenantParts: Sendable {
         sql.limitReruns(cpuNanosPerSecond: Self.cpuRate(tenant, database, threads, percent: defaults.rerunPercent))
         sql.limitBackgroundWork(
             cpuNanosPerSecond: Self.cpuRate(tenant, database, threads, percent: SchedulingLimits.busyCPUPercent))
-        // In a cluster, another worker or a restore may have changed them.
-        if coordinator != nil || replicas != nil { try sql.dropIn.use(sql.databaseAlias?.collations) }
         sql.resizeResultCache(to: min(resultCacheBytesMax, memory / Self.resultCacheDivisor))
         try ThreadPriority.queries.run(name: "duckdb") { [connection] () throws(LeibrixError) in
             try connection.execute("SET memory_limit = '\(memory)B'; SET threads = \(threads)")
