@@ -58,6 +58,15 @@ with sync_playwright() as playwright:
         expect(page.locator(card("Total extendedprice"))).to_be_visible()
 
     @checked
+    def phone():
+        """at a phone's width a dataset's card shows its title and all its buttons"""
+        tab.go("Datasets")
+        page.set_viewport_size({"width": 390, "height": 2000})
+        epochs = page.locator(card("Epochs of lineitem"))
+        for part in epochs.get_by_role("heading"), epochs.get_by_role("button", name="Drop"):
+            expect(part).to_be_in_viewport(ratio=0.99)
+
+    @checked
     def ending():
         """no script failed, and the demo ends well while its stream is fed"""
         equal(problems, [])

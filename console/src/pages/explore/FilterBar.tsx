@@ -187,7 +187,7 @@ export function FilterBar(props: Props) {
           Clear all
         </button>
       )}
-      {!filters.length && <span className="muted secondary">or click a value below</span>}
+      {scope && !filters.length && <span className="muted secondary">or click a value below</span>}
     </div>
   );
 }
