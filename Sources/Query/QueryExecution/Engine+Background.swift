@@ -34,9 +34,14 @@ final class ScheduledEngine: ScheduledDatabase {
     private let admission: Admission
     private let reruns: Reruns
     private let ledger: MemoryLedger
+    private let executors: ExecutorPool
     let recipes: Lock<RecipeKeeper?> = Lock(nil)
 
-    init(_ background: BackgroundAccount, admission: Admission, reruns: Reruns, ledger: MemoryLedger) {
+    init(
+        _ background: BackgroundAccount, admission: Admission, reruns: Reruns, ledger: MemoryLedger,
+        executors: ExecutorPool
+    ) {
+        self.executors = executors
         (self.background, self.admission, self.reruns, self.ledger) = (background, admission, reruns, ledger)
     }
 
@@ -54,7 +59,7 @@ final class ScheduledEngine: ScheduledDatabase {
         ledger.tidy(MemoryLedger.Database(memoryBytes: monitor.memoryLimitBytes) { monitor.isPublished($0) })
         let keeper: RecipeKeeper? = recipes.withLock { $0 }
         keeper?.tick()
-        return keeper?.nextTickMS
+        return executors.hasSurplus ? 0 : keeper?.nextTickMS
     }
 }
 

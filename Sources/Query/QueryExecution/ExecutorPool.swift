@@ -140,6 +140,9 @@ package final class ExecutorPool: Sendable {
         }
     }
 
+    /// Whether `sweep` has executors left to close.
+    var hasSurplus: Bool { state.withLock { $0.idle.count > keptMax } }
+
     /// It is called once a second, and closes the executors that have long been idle.
     package func sweep() {
         // The connections close after the lock is released.

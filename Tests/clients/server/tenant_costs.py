@@ -8,7 +8,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from check import checked, done, equal
-from own_cluster import children, one, read, tenant_process
+from own_cluster import children, get, one, read, tenant_process
 from own_server import Server
 from suspension import add_tenant, column
 from waiting import until
@@ -25,7 +25,9 @@ def status(path, field):
 
 
 def wake_ups(process):
-    return sum(status(path, "voluntary_ctxt_switches") for path in glob.glob(f"/proc/{process}/task/*/status"))
+    """Without libdispatch's manager, which looks at its pools once a second in every Swift process."""
+    own = [thread for thread, name in threads(process).items() if not name.endswith(".overcommit")]
+    return sum(status(f"/proc/{process}/task/{thread}/status", "voluntary_ctxt_switches") for thread in own)
 
 
 def gives_way(name):
@@ -96,6 +98,24 @@ with server:
     def _():
         """so it does with cgroups, where the server may make them"""
         check_giving_way()
+
+
+with Server(program, f"{folder}/executors", "--threads", "1") as server:
+
+    def executors():
+        """By HTTP, since a statement would wake the timers."""
+        return int(get(server.http_port, "/metrics")[1].partition("\nleibrix_executors ")[2].split()[0])
+
+    @checked
+    def _():
+        """the executors of a burst are closed although nothing happens after it"""
+        connections = [server.connect() for _ in range(8)]
+        for connection in connections:
+            connection.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM generate_series(1, 9)")
+        assert executors() >= 8
+        for connection in connections:
+            connection.close()
+        until(lambda: executors() <= 2, pause=0.5, failure=lambda: f"{executors()} executors")
 
 
 done()
