@@ -300,11 +300,11 @@ package final class DatasetService: DatasetDefinitions {
 
     var resumingDatasets: [String] { engine.resumingDatasets(tenant: tenant) }
 
-    func awaitResume(of name: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+    func awaitResume(of name: String, atMostMS: Int?, check: @escaping @Sendable () throws(LeibrixError) -> Void)
         async throws(LeibrixError) -> StaleDataset?
     {
         guard let key = keyIfAny(name) else { return nil }
-        return try await engine.awaitResume(of: key, check: check)
+        return try await engine.awaitResume(of: key, atMostMS: atMostMS, check: check)
     }
 
     var directoryVersion: UInt64 { relations.version }

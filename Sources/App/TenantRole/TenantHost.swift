@@ -139,7 +139,11 @@ public final class TenantHost: Sendable {
         let now = try current()
         let isIdle: Bool = now.parts.keptAwakeBy(tenant: now.tenant).isEmpty && now.parts.datasets.stopIfNoLoads()
         report(now.parts, tenant: now.tenant)
-        guard isIdle else { return .null }
+        guard isIdle else {
+            // The reason may pass without any activity, and the server does not ask again until it hears of that.
+            now.reports.noteWork()
+            return .null
+        }
         let description: JSON = try now.parts.describeForSuspension(tenant: now.tenant)
         let isArchived: Bool = try now.parts.isArchived { () throws(LeibrixError) in try stop(deadlineMS: 0) }
         return .object((description.members ?? []) + [JSON.Member("archived", .bool(isArchived))])

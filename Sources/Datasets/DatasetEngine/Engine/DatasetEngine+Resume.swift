@@ -15,6 +15,13 @@ package struct DatasetResume: Sendable {
     }
 }
 
+extension EngineState {
+    /// CREATE DATASET and REFRESH promise a load, which goes on without their client. So they count from their poll on.
+    fileprivate var hasLoads: Bool {
+        pendingLoads > 0 || datasets.values.contains { $0.lane.hasForced || $0.lane.isRunning && $0.published == nil }
+    }
+}
+
 extension DatasetEngine {
     private static let resumePollMS: Int = 5
 
@@ -26,14 +33,15 @@ extension DatasetEngine {
         }
     }
 
-    package var hasLoads: Bool { state.withLock { $0.pendingLoads > 0 } }
+    package var hasLoads: Bool { state.withLock { $0.hasLoads } }
     package var hasShards: Bool { state.withLock { $0.datasets.values.contains { $0.spec.sharding != nil } } }
 
     /// Unless a load runs, none begins from now on, and `shutdown` must follow. Returns whether that is so.
     package func stopIfNoLoads() -> Bool {
         state.withLock { state in
-            if state.pendingLoads == 0 { state.isStopping = true }
-            return state.pendingLoads == 0
+            guard !state.hasLoads else { return false }
+            state.isStopping = true
+            return true
         }
     }
 
@@ -45,10 +53,11 @@ extension DatasetEngine {
     }
 
     /// Returns nil once the dataset's refresh has ended, and the dataset as stale if the time for that is up.
-    package func awaitResume(of key: TenantName, check: @escaping @Sendable () throws(LeibrixError) -> Void)
-        async throws(LeibrixError) -> StaleDataset?
-    {
-        let deadlineMS: Int64 = state.withLock { $0.resumeDeadlineMS }
+    package func awaitResume(
+        of key: TenantName, atMostMS: Int?, check: @escaping @Sendable () throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) -> StaleDataset? {
+        let deadlineMS: Int64 = min(
+            state.withLock { $0.resumeDeadlineMS }, atMostMS.map { steadyMS + Int64($0) } ?? .max)
         while steadyMS < deadlineMS, state.withLock({ $0.datasets[key]?.isResuming == true }) {
             try? await Task.sleep(for: .milliseconds(Self.resumePollMS))
             try check()
@@ -59,7 +68,7 @@ extension DatasetEngine {
             let since: Int64 = dataset.confirmedMicros ?? dataset.record.flippedMicros ?? now
             return StaleDataset(
                 spec: dataset.spec, sinceMicros: since, ageSeconds: max(now - since, 0) / 1_000_000,
-                failure: LeibrixError(.notReady, "The tenant has resumed, and its resume_wait is over."))
+                failure: LeibrixError(.notReady, "The tenant has resumed, and the statement could wait no longer."))
         }
     }
 

@@ -14,6 +14,8 @@ struct RefreshLane: Sendable {
     private var state = State.idle
     private var current: [Waiter] = []
     private var next: [Waiter] = []
+    /// The refresh that runs is forced, or the next one is.
+    private(set) var hasForced: Bool = false
 
     var isRunning: Bool {
         if case .running = state { return true }
@@ -22,6 +24,7 @@ struct RefreshLane: Sendable {
 
     /// Asks for a refresh that begins from now on; true when the caller must start it.
     mutating func request(isForced: Bool, waiter: Waiter?) -> Bool {
+        hasForced = hasForced || isForced
         switch state {
         case .idle:
             state = .running(next: false, isForced: false)
@@ -52,7 +55,7 @@ struct RefreshLane: Sendable {
         guard case .running(let startsNext, let isForced) = state else { return ([], false, false) }
         let done = current
         current = next
-        next = []
+        (next, hasForced) = ([], isForced)
         state = startsNext ? .running(next: false, isForced: false) : .idle
         return (done, startsNext, isForced)
     }

@@ -38,8 +38,8 @@ public protocol DatasetAdministration: AnyObject, Sendable {
     func staleDataset(_ name: DatasetName) -> StaleDataset?
     /// Those whose refresh was due when the tenant resumed, and has not ended. Usually it costs one atomic read.
     var resumingDatasets: [String] { get }
-    /// Waits for that refresh, as long as the tenant's `resume_wait` allows. Returns nil if it has ended.
-    func awaitResume(of name: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
+    /// Waits for that refresh, as long as `resume_wait` and `atMostMS` allow. Returns nil if it has ended.
+    func awaitResume(of name: String, atMostMS: Int?, check: @escaping @Sendable () throws(LeibrixError) -> Void)
         async throws(LeibrixError) -> StaleDataset?
     /// Whether the dataset's source may answer while it is not READY.
     func hasFallback(_ name: String) -> Bool
@@ -78,9 +78,9 @@ extension DatasetAdministration {
     public func notReady(_ name: String) -> LeibrixError? { nil }
     public func staleDataset(_ name: DatasetName) -> StaleDataset? { nil }
     public var resumingDatasets: [String] { [] }
-    public func awaitResume(of name: String, check: @escaping @Sendable () throws(LeibrixError) -> Void)
-        async throws(LeibrixError) -> StaleDataset?
-    {
+    public func awaitResume(
+        of name: String, atMostMS: Int?, check: @escaping @Sendable () throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) -> StaleDataset? {
         nil
     }
     public func hasFallback(_ name: String) -> Bool { false }

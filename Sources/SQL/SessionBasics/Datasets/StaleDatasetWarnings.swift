@@ -8,17 +8,19 @@ package struct StaleDatasetWarnings {
     /// By dataset: the last successful refresh before the outage that the session knows of.
     private var known: [String: Int64] = [:]
 
-    /// Those for whose refresh the statement has waited in vain. It may end before the statement does.
+    /// Those for whose refresh a statement has waited in vain. It may end while the old snapshot is still being read.
     private var overdue: [String: StaleDataset] = [:]
 
     package mutating func note(overdue dataset: StaleDataset) { overdue[dataset.spec.name] = dataset }
+
+    /// The next statement takes a new snapshot.
+    package mutating func forgetOverdue() { if !overdue.isEmpty { overdue = [:] } }
 
     /// A cause can quote values and paths, so only users for whom `readsWhole` holds get it.
     package mutating func take(
         for plan: EnginePlan, _ datasets: (any DatasetAdministration)?, readsWhole: (DatasetSpec) -> Bool
     ) -> [LeibrixError] {
         var warnings: [LeibrixError] = []
-        defer { if !overdue.isEmpty { overdue = [:] } }
         for relation in plan.description.datasetFacts?.relations ?? [] where relation.isDataset {
             let name = DatasetName(schema: relation.schema, name: relation.name)
             let failing: StaleDataset? = datasets?.staleDataset(name)

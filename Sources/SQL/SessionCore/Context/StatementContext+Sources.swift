@@ -31,16 +31,30 @@ extension StatementContext {
 }
 
 extension StatementContext {
-    /// Waits for the refreshes that were due when the tenant resumed. In a cluster it also keeps answers from going
-    /// back in time when a client comes from a worker with newer data.
-    func awaitCurrentDatasets(_ plan: EnginePlan) async throws(LeibrixError) {
-        guard let datasets = server.datasets else { return }
-        for dataset in datasets.resumingDatasets where mayRead(Describer.lastName(dataset).lowercased(), plan) {
+    /// Waits for the refreshes that were due when the tenant resumed, for at most half of the statement's timeout.
+    private func awaitResumedDatasets(_ plan: EnginePlan) async throws(LeibrixError) {
+        guard let datasets = server.datasets, case let resuming = datasets.resumingDatasets, !resuming.isEmpty,
+            session.held == nil
+        else { return }
+        // The first query of a REPEATABLE READ block takes the snapshot for all its later ones.
+        let readsAll: Bool = session.transaction.holdsSnapshot
+        let (timeoutMS, begun): (Int, UInt64) = (session.timeoutMS, Clock.system.monotonicNanos())
+        for dataset in resuming where readsAll || mayRead(Describer.lastName(dataset).lowercased(), plan) {
+            let waitedMS = Int((Clock.system.monotonicNanos() - begun) / 1_000_000)
+            let leftMS: Int? = timeoutMS > 0 ? timeoutMS / 2 - waitedMS : nil
             let overdue: StaleDataset? = try await tracked { (control) async throws(LeibrixError) in
-                try await datasets.awaitResume(of: dataset) { () throws(LeibrixError) in try control.check() }
+                try await datasets.awaitResume(of: dataset, atMostMS: leftMS) { () throws(LeibrixError) in
+                    try control.check()
+                }
             }
             if let overdue { session.staleReads.warnings.note(overdue: overdue) }
         }
+    }
+
+    /// Waits for a resumed tenant's refreshes. In a cluster it also keeps answers from going back in time when a client
+    /// comes from a worker with newer data.
+    func awaitCurrentDatasets(_ plan: EnginePlan) async throws(LeibrixError) {
+        try await awaitResumedDatasets(plan)
         guard let cluster = server.configuration.cluster else { return }
         for dataset in cluster.staleDatasets where mayRead(Describer.lastName(dataset).lowercased(), plan) {
             try await tracked { (control) async throws(LeibrixError) in

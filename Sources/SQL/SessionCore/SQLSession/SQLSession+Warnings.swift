@@ -12,6 +12,7 @@ extension SQLSession {
         let ofDatasets: [LeibrixError] = staleReads.warnings.take(for: plan, server.datasets) {
             user.isAdministrator || (try? context.privileges.requireWhole($0, for: "")) != nil
         }
+        if !transaction.holdsSnapshot { staleReads.warnings.forgetOverdue() }
         let (description, catalog): (Description, TableCatalog) = (plan.description, context.tableCatalog)
         var mirrors: [TableDefinition] = []
         for relation in description.named.relations {

@@ -395,6 +395,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         openOnHeld = nil
         guard let held else { return }
         self.held = nil
+        staleReads.warnings.forgetOverdue()
         let engine = server.engine
         guard held.isBegun else { return }
         await engine.admission.complete { held.end(engine) }
