@@ -12,6 +12,8 @@ package final class ArchiveStatus: Sendable {
         package var completeMicros: Int64?
         /// Nothing is to come until the database is opened again.
         var isIdle = false
+        /// When a follower last saw that. Once the database opens again, its lag counts from there.
+        var seenClosedMicros: Int64 = 0
         package var backlogBytes = 0
         /// Attempts in a row that failed.
         package var failures = 0
@@ -38,7 +40,8 @@ package final class ArchiveStatus: Sendable {
 
     package var lagMS: Int {
         let now = figures
-        return now.isIdle ? 0 : Int(max(0, Clock.system.wallMicros() - (now.completeMicros ?? begunMicros)) / 1_000)
+        let sinceMicros: Int64 = max(now.completeMicros ?? begunMicros, now.seenClosedMicros)
+        return now.isIdle ? 0 : Int(max(0, Clock.system.wallMicros() - sinceMicros) / 1_000)
     }
 
     func update(_ change: (inout Figures) -> Void) { current.withLock { change(&$0) } }

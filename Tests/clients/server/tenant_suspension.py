@@ -1,6 +1,7 @@
 """auto_suspend on one server. usage: tenant_suspension.py LEIBRIX FOLDER"""
 
 import os
+import shutil
 import subprocess
 import sys
 import time
@@ -170,17 +171,30 @@ with Server(program, f"{folder}/short", "--dataset-memory", "3600KB") as server:
 
     @checked
     def _():
-        """when memory is short, the tenant that has been idle longest is suspended early"""
+        """when memory is short, the tenant with datasets that has been idle longest is suspended early"""
+        with server.tenant("bare", "auto_suspend = '1h'") as own:
+            own.execute("CREATE TABLE notes (id int)")
         for name in "older", "newer":
             add_tenant(server, name, "auto_suspend = '1h'", refresh="1h", rows=100_000)
         equal([column(server, "state", name) for name in ("older", "newer")], ["running"] * 2)
         each = one(server, "SELECT max(bytes) FROM leibrix.datasets")
         add_tenant(server, "large", "cpu = 1", refresh="1h", rows=int((3600 * 1024 * 0.95 / each - 2) * 100_000))
         await_suspension(server, "older")
-        equal(column(server, "state", "newer"), "running")
+        equal([column(server, "state", name) for name in ("bare", "newer")], ["running"] * 2)
         with server.connect("older") as own:
             equal(count_rows(own), (100_000, []))
             await_suspension(server, "newer")
+
+
+def await_stored_suspension(server):
+    until(lambda: os.path.exists(f"{server.folder}/data/suspended/{b'acme'.hex()}"))
+
+
+def restored_notes(name):
+    restore = [program, "restore", f"file://{archive}", "--data", f"{folder}/{name}/data"]
+    subprocess.run(restore, check=True, capture_output=True)
+    with Server(program, f"{folder}/{name}") as restored:
+        return one(restored.connect("acme"), "SELECT count(*) FROM notes")
 
 
 archive = f"{folder}/archive"
@@ -202,10 +216,47 @@ with Server(program, f"{folder}/archived", *flags) as server:
         os.rename(f"{archive}.away", archive)
         await_suspension(server, "acme")
         until(lambda: one(server, "SELECT max(failures) FROM leibrix.archive") == 0)
-        restore = [program, "restore", f"file://{archive}", "--data", f"{folder}/recovered/data"]
-        subprocess.run(restore, check=True, capture_output=True)
-        with Server(program, f"{folder}/recovered") as recovered:
-            equal(one(recovered.connect("acme"), "SELECT count(*) FROM notes"), 2)
+        equal(restored_notes("recovered"), 2)
+
+    @checked
+    def _():
+        """a follower is not behind for a suspended tenant, and goes on when that resumes"""
+        with Server(program, f"{folder}/follower", "--follow", f"file://{archive}", *flags[2:]) as follower:
+            for rows in 2, 3:
+                until(lambda rows=rows: one(follower.connect("acme"), "SELECT count(*) FROM notes") == rows)
+                await_suspension(server, "acme")
+                until(lambda: one(follower, "SELECT lag_ms FROM leibrix.archive WHERE tenant = 'acme'") == 0)
+                with server.connect("acme") as own:
+                    own.execute(f"INSERT INTO notes VALUES ({rows + 1})")
+        await_stored_suspension(server)
+
+
+shutil.rmtree(archive)
+os.mkdir(archive)
+os.remove(f"{server.folder}/data/archive-state/location")
+with server:
+
+    @checked
+    def _():
+        """a new archive at the same URL gets the tenants that were suspended"""
+        await_stored_suspension(server)
+        until(lambda: one(server, "SELECT complete_at FROM leibrix.archive WHERE database IS NULL"))
+        equal(restored_notes("again"), 4)
+
+
+with Server(program, f"{folder}/recovered", *flags) as paused:
+    with paused.connect("acme") as own:
+        own.execute("INSERT INTO notes VALUES (10)")
+    await_stored_suspension(paused)
+os.remove(f"{paused.folder}/data/archive-origin")
+subprocess.run([program, "resume", "--data", f"{paused.folder}/data", "--take-over", *flags[:2]], check=True)
+with paused:
+
+    @checked
+    def _():
+        """so does an archive that a restored server has taken over"""
+        await_stored_suspension(paused)
+        equal(restored_notes("taken"), 3)
 
 
 done()

@@ -36,6 +36,8 @@ package final class Archiving: Sendable {
     package let settings: ArchiveSettings
     package let directory: String
     let statuses = ArchiveStatuses()
+    /// Its databases close for a suspension, so followers must not wait for further uploads.
+    let isSuspending = Lock(false)
     private let ledger: UploadLedger
     private let control = Lock<ControlUploader?>(nil)
     private let keeper = Lock<ArchiveKeeper?>(nil)
@@ -47,6 +49,14 @@ package final class Archiving: Sendable {
     var isPaused: Bool { if case .paused = mode { true } else { false } }
     /// See `Ownership.fence`.
     var fence: LeibrixError? { if case .upload(_, let ownership) = mode { ownership.fence } else { nil } }
+
+    /// Changes whenever every database has to be uploaded anew: with the URL, with a take-over, which renews the
+    /// owner's name, and with a new archive at the same URL. nil while nothing is uploaded. Blocks.
+    var uploadIdentity: String? {
+        guard case .upload = mode else { return nil }
+        let begunNanos: String = Files.status(ledger.locationPath).map { "\($0.modifiedNanos)" } ?? ""
+        return [settings.url ?? "", (try? OwnerName.of(directory)) ?? "", begunNanos].joined(separator: " ")
+    }
 
     /// nil for a process that has nothing to do with an archive. Before the control store is opened; throws for a
     /// directory that does not fit the settings.

@@ -81,7 +81,7 @@ final class DatabaseArchiving: Sendable {
         follower?.stop()
         uploader?.willClose()
         engines()
-        uploader?.close(isEmpty: isEmpty)
+        uploader?.close(staysClosed: isEmpty || archiving?.isSuspending.withLock { $0 } == true)
         archiving?.statuses.remove(name)
     }
 }

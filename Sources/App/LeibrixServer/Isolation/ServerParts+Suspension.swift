@@ -69,6 +69,7 @@ extension ServerParts {
     package func isArchived(after close: () throws(LeibrixError) -> Void) throws(LeibrixError) -> Bool {
         let statuses: [ArchiveStatus] = tenants.homes == nil ? archiving?.statuses.all ?? [] : []
         let begunMicros: Int64 = Clock.system.wallMicros()
+        archiving?.isSuspending.withLock { $0 = true }
         try close()
         return statuses.allSatisfy { $0.figures.failures == 0 && $0.figures.completeMicros ?? 0 >= begunMicros }
     }

@@ -23,7 +23,7 @@ struct Suspension: Sendable {
         var confirmedMicros: [Int64: Int64] = [:]
         /// By role, something that it owns or has privileges for. nil if only the process can tell.
         var roleObjects: [String: String]?
-        /// The log archive that has all its commits.
+        /// The `Archiving.uploadIdentity` of the log archive that has all its commits.
         var archive: String?
         var cpuMS: Int = 0
         /// On a worker: its `Holdings`, and the datasets that were assigned to it.

@@ -36,11 +36,10 @@ extension TenantProcesses {
     func recoverSuspensions() {
         let folder: String = Suspension.folder(in: directory)
         var unused: Set<String> = Set(((try? Files.list(folder)) ?? []).map { folder + "/" + $0.name })
+        let archive: String? = configuration.integrations.archive.running?.uploadIdentity
         for tenant in principals.tenants where tenant.autoSuspendMS != nil && serves(tenant.name) {
             let path: String = Suspension.path(of: tenant.name, in: directory)
-            guard let suspension = Suspension(path: path),
-                suspension.summary.archive == configuration.integrations.archive.url
-            else { continue }
+            guard let suspension = Suspension(path: path), suspension.summary.archive == archive else { continue }
             unused.remove(path)
             slot(tenant.name).state.withLock { ($0.suspension, $0.cpuMS) = (suspension, suspension.summary.cpuMS) }
             resources.forget(tenant.name)
@@ -51,7 +50,7 @@ extension TenantProcesses {
     }
 
     func suspendIdle(among slots: [Slot]) {
-        var longest: (process: TenantProcess, slot: Slot, idleNanos: UInt64)?
+        var early: [(process: TenantProcess, slot: Slot, idleNanos: UInt64)] = []
         var isAnySuspending: Bool = false
         for slot in slots {
             guard let process = slot.process else { continue }
@@ -62,12 +61,17 @@ extension TenantProcesses {
             if idle >= UInt64(limitMS) * 1_000_000 {
                 suspend(process, slot, idleNanos: UInt64(limitMS) * 1_000_000, reason: "idle")
                 isAnySuspending = true
-            } else if idle >= longest?.idleNanos ?? Self.earlyIdleNanos {
-                longest = (process, slot, idle)
+            } else if idle >= Self.earlyIdleNanos {
+                early.append((process, slot, idle))
             }
         }
         // One at a time, since each may free enough.
-        guard let longest, !isAnySuspending, resources.isDatasetMemoryShort || FreeMemory.isShort else { return }
+        guard !early.isEmpty, !isAnySuspending else { return }
+        if !FreeMemory.isShort {
+            guard resources.isDatasetMemoryShort else { return }
+            early.removeAll { $0.process.report.residentBytes == 0 }
+        }
+        guard let longest = early.max(by: { $0.idleNanos < $1.idleNanos }) else { return }
         suspend(longest.process, longest.slot, idleNanos: Self.earlyIdleNanos, reason: "memory")
     }
 
@@ -86,7 +90,7 @@ extension TenantProcesses {
                 return begin(tenant)
             }
             var suspension = Suspension(answer: answer, path: Suspension.path(of: tenant, in: directory))
-            suspension.summary.archive = configuration.integrations.archive.url
+            suspension.summary.archive = configuration.integrations.archive.running?.uploadIdentity
             suspension.summary.cpuMS = slot.state.withLock { $0.cpuMS } + cpuMS
             (suspension.summary.holdings, suspension.summary.assigned) = (
                 worker?.holdings(of: tenant) ?? .null, assigned

@@ -103,7 +103,11 @@ package final class DatabaseFollower: Sendable {
         guard let head = try series.head() else { return status.update { $0.isIdle = number == 1 } }
         if head.micros > status.figures.completeMicros ?? 0 { try origin.requireUnchanged() }
         if head.next == number, head.micros > 0 {
-            status.update { ($0.completeMicros, $0.isIdle) = (max($0.completeMicros ?? 0, head.micros), head.isEmpty) }
+            status.update { figures in
+                figures.completeMicros = max(figures.completeMicros ?? 0, head.micros)
+                figures.isIdle = head.staysClosed
+                if head.staysClosed { figures.seenClosedMicros = now }
+            }
         } else if head.next == 1 {
             status.update { $0.isIdle = false }
         } else if head.next > number, try series.entry(number) == nil {

@@ -8,15 +8,15 @@ struct Head {
     var micros: Int64
     /// The writer has stopped with everything uploaded.
     var isClosed = false
-    /// It has, and the database holds nothing, so that nobody opens it unasked.
-    var isEmpty = false
+    /// It has, and nobody opens the database unasked: it holds nothing, or its tenant is suspended.
+    var staysClosed: Bool = false
     /// Among the definitions: what the primary last saw of each dataset's source, by the record's path.
     var sourceMarks: [String: String] = [:]
 
     func write(_ folder: String, _ bucket: any Bucket) throws(LeibrixError) {
         let json: JSON = [
             "version": 1, "next": .integer(Int64(next)), "time": .integer(micros), "closed": .bool(isClosed),
-            "empty": .bool(isEmpty), "marks": .strings(sourceMarks),
+            "empty": .bool(staysClosed), "marks": .strings(sourceMarks),
         ]
         try bucket.write(folder + "/head", Array(json.text().utf8))
     }
@@ -27,8 +27,8 @@ struct Head {
             let micros = json["time"]?.integer
         else { throw bucket.damaged(folder + "/head") }
         return Head(
-            next: next, micros: micros, isClosed: json["closed"]?.bool == true, isEmpty: json["empty"]?.bool == true,
-            sourceMarks: json["marks"]?.strings ?? [:])
+            next: next, micros: micros, isClosed: json["closed"]?.bool == true,
+            staysClosed: json["empty"]?.bool == true, sourceMarks: json["marks"]?.strings ?? [:])
     }
 }
 

@@ -55,7 +55,7 @@ package struct UploadLedger: Sendable {
 
     // MARK: The location
 
-    var locationPath: String { folder + "/location" }
+    package var locationPath: String { folder + "/location" }
 
     func hasUploaded(to location: String) throws(LeibrixError) -> Bool { try text(locationPath) == location }
 

@@ -96,22 +96,22 @@ package final class DatabaseUploader: Sendable {
     }
 
     /// After the engines have closed: a last round, which is waited for only so long.
-    package func close(isEmpty: Bool) {
+    package func close(staysClosed: Bool) {
         guard !control.withLock({ exchange(&$0.isClosed, with: true) }), status.figures.failures == 0 else { return }
         let done = Doorbell()
         background.start { [self] in
-            round(closing: isEmpty)
+            round(closing: staysClosed)
             done.ring()
         }
         ownership.awaitLastUpload(done)
     }
 
-    func round(closing isEmpty: Bool? = nil) {
+    func round(closing staysClosed: Bool? = nil) {
         guard home?.isClaimed ?? true else { return status.update { $0.isIdle = true } }
         status.update { $0.isIdle = false }
         writer.withLock { writer in
-            guard isEmpty != nil || !control.withLock({ $0.isClosing }) else { return }
-            try? status.attempt { () throws(LeibrixError) in try writer.round(closing: isEmpty) }
+            guard staysClosed != nil || !control.withLock({ $0.isClosing }) else { return }
+            try? status.attempt { () throws(LeibrixError) in try writer.round(closing: staysClosed) }
         }
         stopIfFenced()
     }

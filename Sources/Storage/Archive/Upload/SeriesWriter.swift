@@ -69,13 +69,13 @@ struct SeriesWriter: Sendable {
         return try ownership.confirm()
     }
 
-    /// Uploads all that is durable now. `closing` says whether the database is empty, for the last round. Blocks.
-    mutating func round(closing isEmpty: Bool? = nil) throws(LeibrixError) {
+    /// Uploads all that is durable now. `closing` is the last round's `Head.staysClosed`. Blocks.
+    mutating func round(closing staysClosed: Bool? = nil) throws(LeibrixError) {
         if let fence = ownership.fence { throw fence }
         if !source.isHeld { (next, timeline) = (nil, nil) }
         var entry = if let known = next.take() { known } else { try resume() }
         let isHeartbeatDue =
-            isEmpty != nil || abs(Clock.system.wallMicros() - heartbeatMicros) >= options.heartbeatMicros
+            staysClosed != nil || abs(Clock.system.wallMicros() - heartbeatMicros) >= options.heartbeatMicros
         if isHeartbeatDue {
             _ = try confirm()
             // An idle writer creates no entry, and would overwrite another's head for good.
@@ -83,10 +83,11 @@ struct SeriesWriter: Sendable {
         }
         let moment = try source.moment()
         try upload(to: moment, &entry)
-        if isEmpty == nil { try maintain(&entry, moment) }
+        if staysClosed == nil { try maintain(&entry, moment) }
         if isHeartbeatDue {
-            try Head(next: entry.number, micros: moment.begunMicros, isClosed: isEmpty != nil, isEmpty: isEmpty == true)
-                .write(series.folder, series.bucket)
+            var head = Head(next: entry.number, micros: moment.begunMicros)
+            (head.isClosed, head.staysClosed) = (staysClosed != nil, staysClosed == true)
+            try head.write(series.folder, series.bucket)
             heartbeatMicros = moment.begunMicros
         }
         let oldestMicros = moment.begunMicros - Int64(options.retainMS) * 1_000
@@ -144,7 +145,7 @@ struct SeriesWriter: Sendable {
         if head?.isClosed == true {
             // A closed head vouches for all later times, and the first base may take long, or fail.
             head?.isClosed = false
-            head?.isEmpty = false
+            head?.staysClosed = false
             try head?.write(series.folder, series.bucket)
         }
         chunks.rebase(
