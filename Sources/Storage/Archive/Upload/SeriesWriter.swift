@@ -217,7 +217,8 @@ struct SeriesWriter: Sendable {
         var entry = last.successor
         guard Set(last.progress.keys) == Set(capture.starts.keys),
             last.progress.allSatisfy({ name, progress in
-                source.log(name).map { (try? continues(progress, $0)) == true } ?? false
+                guard let log = source.log(name), (try? continues(progress, log)) == true else { return false }
+                return !isOfAbandonedHistory(after: progress, log, completeMicros: last.completeMicros)
             })
         else { return entry }
         var ends = capture.moment.ends
@@ -235,6 +236,17 @@ struct SeriesWriter: Sendable {
             entry = filled
             if isDone { return entry }
         }
+    }
+
+    /// A timeline without records has none by which to know its log. A restore may give a home the history that this
+    /// timeline had abandoned, which goes on from the same position, with records that are older than the timeline.
+    private func isOfAbandonedHistory(after progress: LogProgress, _ log: WriteAheadLog, completeMicros: Int64) -> Bool
+    {
+        guard home != nil, progress.last == nil else { return false }
+        do throws(LeibrixError) {
+            var reader = try log.read(from: progress.end, holds: false)
+            return try reader.next().map { $0.micros < completeMicros } ?? false
+        } catch { return true }
     }
 
     /// A standby that took over may lack the last records, and have others in their place.
