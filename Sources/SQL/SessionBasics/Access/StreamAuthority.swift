@@ -46,6 +46,11 @@ package struct StreamAuthority: Sendable {
             {
                 return "\(owner) may read \(lookup.name) only as a dataset, which it no longer is"
             }
+            if !catalog.hasSchema(lookup.schema),
+                datasets?.directory.dataset(schema: lookup.schema, name: lookup.name) != nil
+            {
+                return "\(owner) lacks USAGE on schema \(lookup.schema), which no longer exists"
+            }
             needs += Need.usage(of: lookup.schema, catalog)
             guard let access = datasets?.directory.dataset(schema: lookup.schema, name: lookup.name)?.spec.access,
                 access.filtersRows || access.columns(for: roles) != .all

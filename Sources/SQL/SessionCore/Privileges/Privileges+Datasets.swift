@@ -29,7 +29,7 @@ extension Privileges {
             + named.scans.filter({ !$0.isBehindView && $0.column.isEmpty }).map({ ($0.schema, $0.dataset) })
         {
             guard let spec = directory.dataset(schema: schema, name: name)?.spec else { continue }
-            try requireUsage(of: spec.relationPath.schema)
+            try requireUsage(ofSchemaOf: spec)
         }
         guard !directory.restricted.isEmpty else { return }
         let (roles, loginRoles) = (roles, loginRoles)
@@ -60,9 +60,20 @@ extension Privileges {
         }
     }
 
+    /// A dataset outlasts its schema when a home is restored or forgotten. That schema may have been all that hid it.
+    func requireUsage(ofSchemaOf spec: DatasetSpec) throws(LeibrixError) {
+        let schema: String = spec.relationPath.schema
+        guard context.user.isAdministrator || context.tableCatalog.hasSchema(schema) else {
+            throw LeibrixError(
+                .permissionDenied, "permission denied for schema \(schema), which no longer exists",
+                hint: "Ask an administrator to create it again, and to grant USAGE on it.")
+        }
+        try requireUsage(of: schema)
+    }
+
     /// For a reader that applies neither column grants nor policies.
     package func requireWhole(_ spec: DatasetSpec, for reader: String) throws(LeibrixError) {
-        try requireUsage(of: spec.relationPath.schema)
+        try requireUsage(ofSchemaOf: spec)
         guard spec.access.filtersRows || spec.access.columns(for: roles, loginRoles: loginRoles) != .all else { return }
         throw LeibrixError(
             .permissionDenied, "permission denied for dataset \(spec.qualifiedName)",

@@ -29,7 +29,7 @@ extension Privileges {
             context.datasetDirectory.has(name: $0)
         }) {
             if case .dataset(let record)? = resolver.resolve(schema, name) {
-                try requireUsage(of: record.spec.relationPath.schema)
+                try requireUsage(ofSchemaOf: record.spec)
             }
         }
         for spec in context.datasetDirectory.restricted

@@ -23,6 +23,12 @@ struct SchemaHandler: StatementWork {
                 .invalidName, "unacceptable schema name \"\(name.name)\"", detail: "The prefix \"pg_\" is reserved for system schemas.",
                 hint: "Choose another name.", position: name.position, sqlState: "42939")
         }
+        // Datasets outlast their schema when a home is restored or forgotten, and its owner could read them.
+        guard context.user.isAdministrator || !context.names.datasets.contains(where: { $0.schema == name.name }) else {
+            throw LeibrixError(
+                .permissionDenied, "permission denied for schema \(name.name), which has datasets",
+                hint: "Ask an administrator to create it again.", position: name.position)
+        }
         // On a drop-in server it could take the name of one that the source's clients have in their search path.
         if context.server.databaseAlias != nil {
             try context.privileges.require(.create, onSchema: TableCatalog.publicSchema)
