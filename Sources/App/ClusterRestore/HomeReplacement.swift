@@ -25,9 +25,10 @@ struct HomeReplacement {
     private var stored: StoredHome
     private let formerWorker: String?
 
-    /// Ends the home's history in the store. `willBegin` gets the origin of the next one before that is written.
+    /// Ends the home's history in the store. `seen` is the record by which the operator was asked, or not asked.
+    /// `willBegin` gets the origin of the next history before that is written.
     init(
-        fencing home: HomeID, _ client: EtcdClient, _ output: RestoreOutput,
+        fencing home: HomeID, seen: HomeRecord?, _ client: EtcdClient, _ output: RestoreOutput,
         willBegin: (String) throws(LeibrixError) -> Void
     )
         throws(LeibrixError)
@@ -40,8 +41,8 @@ struct HomeReplacement {
             guard old?.isDropped != true else {
                 throw LeibrixError(.undefinedDatabase, "\(home) is being dropped", hint: "Run DROP DATABASE again.")
             }
-            // An earlier attempt's history goes on, so that the workers delete the copies which that has left.
-            let fence: HomeRecord = old.flatMap { $0.isFence ? $0.with(standby: nil) : nil } ?? .fence(origin: origin)
+            guard Self.isSameHistory(old, as: seen) else { throw Self.overtaken(home) }
+            let fence: HomeRecord = Self.fence(after: old, origin: origin)
             try willBegin(fence.origin)
             do throws(LeibrixError) { try stored.replace(with: fence) } catch {
                 guard error.code == .serializationFailure else { throw error }
@@ -50,6 +51,21 @@ struct HomeReplacement {
             (self.stored, formerWorker) = (stored, old?.workers.first)
             return
         }
+    }
+
+    /// Reading a source may take hours, in which another command may restore the home, or a first table may claim it.
+    static func isSameHistory(_ record: HomeRecord?, as seen: HomeRecord?) -> Bool {
+        guard let seen, seen.primary != nil else { return record?.primary == nil && record?.views == seen?.views }
+        return record?.origin == seen.origin && record?.isFence == seen.isFence
+    }
+
+    static func fence(after old: HomeRecord?, origin: String) -> HomeRecord {
+        // An earlier attempt's history goes on, so that the workers delete the copies which that has left.
+        if let old, old.isFence { return old.with(standby: nil) }
+        var fence: HomeRecord = .fence(origin: origin)
+        // Operators choose among kept copies by their terms, and gateways tell a move by them.
+        fence.term += old?.term ?? 0
+        return fence
     }
 
     /// Returns when no running worker serves the old history. One that hangs loses its lease.
@@ -62,12 +78,15 @@ struct HomeReplacement {
     }
 
     private func requireFence() throws(LeibrixError) {
-        guard try StoredHome(home, client, keys: ClusterKeys()).record == stored.record else { throw overtaken }
+        guard try StoredHome(home, client, keys: ClusterKeys()).record == stored.record else {
+            throw Self.overtaken(home)
+        }
     }
 
-    private var overtaken: LeibrixError {
+    private static func overtaken(_ home: HomeID) -> LeibrixError {
         LeibrixError(
-            .objectInUse, "another command has changed \(home) meanwhile", hint: "leibrix status shows its state.")
+            .objectInUse, "another command has changed \(home) meanwhile",
+            hint: "leibrix status shows its state. To replace it all the same, run this command again.")
     }
 
     /// Those that take a copy and can read this release's files, the best first.
@@ -122,7 +141,7 @@ struct HomeReplacement {
         guard let fence = stored.record else { return }
         // The copy's marker has the record that names it as the standby.
         do throws(LeibrixError) { try stored.replace(with: fence.with(standby: copy).with(primary: copy)) } catch {
-            throw error.code == .serializationFailure ? overtaken : error
+            throw error.code == .serializationFailure ? Self.overtaken(home) : error
         }
     }
 

@@ -58,8 +58,12 @@ struct RestoreDefinitions {
         (present, state) = (cluster, cluster)
         for tenant in source.tenants.values {
             guard var own = cluster.tenants[tenant.name] else { continue }
-            for var database in tenant.databases
-            where own.database(database.name) == nil && wanted(DatabaseName(tenant, database: database.name)) {
+            for var database in tenant.databases where wanted(DatabaseName(tenant, database: database.name)) {
+                if let place = own.databases.firstIndex(where: { $0.name == database.name }) {
+                    // It may have been created again since. Its tables order their text as the source's did.
+                    own.databases[place].collation = database.collation
+                    continue
+                }
                 database.homeID = partID
                 if cluster.users[database.owner] == nil { database.owner = UserRecord.adminName }
                 own.databases.append(database)

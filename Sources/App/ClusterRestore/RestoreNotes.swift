@@ -24,12 +24,84 @@ struct RestoreNotes {
                 "Tenant \(tenant) was left out, since it has been dropped. Create it, and restore with --tenant.")
         }
         for target in targets where target.home.part == nil {
-            for (_, text) in staged.streamDefinitions(of: target.home.tenant).sorted(by: <) {
-                guard let json = try? JSON.parse(text), json["sharding"] != nil, json["kind"]?.string == "SOURCE" else {
-                    continue
-                }
+            for json in streams(of: target.home.tenant)
+            where json["sharding"] != nil && json["kind"]?.string == "SOURCE" {
                 let name: String = json["name"]?.string ?? ""
                 notes.append("The tasks of source \(name) of \(target.home) were not restored: create it again.")
+            }
+        }
+        return notes
+    }
+
+    private func streams(of tenant: String) -> [JSON] {
+        staged.streamDefinitions(of: tenant).sorted(by: <).compactMap { try? JSON.parse($0.value) }
+    }
+
+    /// The sources and sinks that reach other systems, as "sink out".
+    private func connectors(of tenant: String) -> [(title: String, json: JSON)] {
+        streams(of: tenant).filter { $0["connector"]?.string != nil }.map {
+            ("\($0["kind"]?.string?.lowercased() ?? "") \($0["name"]?.string ?? "")", $0)
+        }
+    }
+
+    /// Only the home's files tell whether one has mirrors.
+    private func catalogsWithSlots(of tenant: String) -> [String] {
+        cluster.catalogs.values.filter { $0.tenant == tenant && [.postgres, .mysql].contains($0.type) }.map(\.name)
+            .sorted()
+    }
+
+    /// What would compete with the source's original, if that still runs. A cluster has no pause for a trial.
+    func ofSharedSystems(_ targets: [RestoreTarget]) -> [String] {
+        targets.filter { $0.home.part == nil }.compactMap { target in
+            let tenant: String = target.home.tenant
+            let users: [String] =
+                connectors(of: tenant).map(\.title) + catalogsWithSlots(of: tenant).map { "any mirror of \($0)" }
+            guard !users.isEmpty else { return nil }
+            return "Of \(target.home), these start at once: \(users.joined(separator: ", ")). They use the same slots "
+                + "and targets as the original, which must have stopped. For a trial, use leibrix restore."
+        }
+    }
+
+    /// Tables name roles by their names alone.
+    func ofDroppedRoles(_ targets: [RestoreTarget]) -> [String] {
+        let tenants: Set<String> = Set(targets.map(\.home.tenant))
+        let names: [String] = staged.state.users.values
+            .filter { tenants.contains($0.tenant) && cluster.users[$0.name]?.tenant != $0.tenant }.map(\.name).sorted()
+        guard !names.isEmpty else { return [] }
+        return [
+            "The source has roles that the cluster lacks: \(names.joined(separator: ", ")). "
+                + "Whoever gets such a name gets what it owned and was granted."
+        ]
+    }
+
+    /// Of a restore that keeps the cluster's definitions, which may be later than the homes.
+    func ofEarlierTime(_ targets: [RestoreTarget]) -> [String] {
+        var notes: [String] = ofDroppedRoles(targets)
+        guard request.untilMicros != nil || !request.isArchive, !targets.isEmpty else { return notes }
+        notes.append("Grants and policies of tables, views and schemas went back too: repeat any later REVOKE.")
+        for target in targets where target.home.part == nil {
+            for name in catalogsWithSlots(of: target.home.tenant)
+            where cluster.catalogs[TenantName(target.home.tenant, name)]?.type == .postgres {
+                notes.append("If catalog \(name) got its first mirror later, drop that replication slot at the source.")
+            }
+        }
+        return notes
+    }
+
+    /// What the source's machine gave to its connectors.
+    private var ofConnectors: [String] {
+        var notes: [String] = []
+        for tenant in cluster.tenants.keys.sorted() {
+            for (title, json) in connectors(of: tenant) {
+                let values: [String] = (json["options"]?.array ?? []).compactMap { $0["value"]?.string }
+                // Other values may be secrets.
+                let needs: [String] =
+                    (json["options"]?.array ?? []).filter { $0["name"]?.string == "path" }
+                    .compactMap { $0["value"]?.string }.filter { !Place.isURL($0) }
+                    + values.filter { $0.hasPrefix("${") && $0.hasSuffix("}") }
+                guard !needs.isEmpty else { continue }
+                notes.append(
+                    "Every worker must have \(needs.joined(separator: " and ")), for \(title) of tenant \(tenant).")
             }
         }
         return notes
@@ -45,8 +117,14 @@ struct RestoreNotes {
                     "\(subject) reads uploaded files, which a cluster does not hold. Move them, and ALTER CATALOG.")
             } else if case .file(let path)? = (try? catalog.places())?.first {
                 notes.append("\(subject) reads \(path), which every worker must have.")
+            } else if case .host(let host, _)? = (try? catalog.places())?.first,
+                ListenAddress(host: host, port: 0).isLoopback
+            {
+                notes.append(
+                    "\(subject) connects to \(host), which is each worker's own machine now. See ALTER CATALOG.")
             }
         }
+        notes += ofConnectors
         let sharded: Set<Int64> = Set(RestoreDefinitions.sharded(in: cluster).map(\.id))
         for record in RestoreDefinitions.sharded(in: saved) where !sharded.contains(record.id) {
             guard cluster.datasets[TenantName(record.spec.tenant, record.spec.name)] != nil else { continue }

@@ -1,3 +1,4 @@
+internal import Base
 internal import Catalog
 internal import Platform
 
@@ -8,11 +9,11 @@ package final class RestoreOutput {
 
     private static let repeatNanos: UInt64 = 5_000_000_000
 
-    let say: (String) -> Void
+    let say: @Sendable (String) -> Void
     let confirm: Confirmation
     private var last: (step: String, nanos: UInt64) = ("", 0)
 
-    package init(say: @escaping (String) -> Void, confirm: @escaping Confirmation) {
+    package init(say: @escaping @Sendable (String) -> Void, confirm: @escaping Confirmation) {
         (self.say, self.confirm) = (say, confirm)
     }
 
@@ -25,5 +26,20 @@ package final class RestoreOutput {
         guard step != last.step || now - last.nanos >= Self.repeatNanos else { return }
         last = (step, now)
         say("\(step), \(bytes * 100 / max(total, 1))% of \(ByteSize.spelled(Int64(total)))")
+    }
+
+    /// Says every few seconds how much `fill` has written into a folder.
+    func showingGrowth<T>(of folder: String, _ fill: () throws(LeibrixError) -> T) throws(LeibrixError) -> T {
+        let ticker = Ticker(name: "restore-progress", milliseconds: Int(Self.repeatNanos / 1_000_000)) { [say] in
+            say("  \(ByteSize.spelled(Int64(Self.bytes(in: folder)))) so far")
+        }
+        defer { ticker.stop() }
+        return try fill()
+    }
+
+    private static func bytes(in path: String) -> Int {
+        guard let status = Files.status(path) else { return 0 }
+        guard status.isDirectory else { return status.size }
+        return ((try? Files.list(path)) ?? []).reduce(0) { $0 + bytes(in: "\(path)/\($1.name)") }
     }
 }

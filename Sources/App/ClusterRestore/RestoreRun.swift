@@ -29,7 +29,7 @@ package final class RestoreRun {
     }
 
     package static let declined = LeibrixError(
-        .cancelled, "nothing was abandoned", hint: "To agree, type yes on a terminal, or give --yes.")
+        .cancelled, "nothing was changed", hint: "To agree, type yes on a terminal, or give --yes.")
     private static let masterWaitMS: Int = 60_000
     private static let pollMS: Int = 200
 
@@ -41,6 +41,8 @@ package final class RestoreRun {
     private let saved: ControlState?
     private var progress: RestoreProgress
     private var fenced: [HomeID: HomeReplacement] = [:]
+    /// The server or cluster whose data this is may go on running: nothing here locks or fences it.
+    private var mayHaveOriginal: Bool = false
 
     package init(_ request: RestoreRequest, _ configuration: Configuration, _ output: RestoreOutput)
         throws(LeibrixError)
@@ -113,6 +115,7 @@ package final class RestoreRun {
             if let bucket = source.bucket {
                 try Ownership(bucket, name: Ownership.name(ofCluster: secret)).isAmongOwners()
             } else { false }
+        mayHaveOriginal = request.isArchive ? !isOwnArchive && !request.takesOver : DataLayout.isBackup(request.source)
         if let earlier, earlier.request == progress.request {
             progress = earlier
         } else if let earlier, earlier.definitions != .kept, request.tenant == nil, earlier.source == progress.source,
@@ -143,7 +146,9 @@ package final class RestoreRun {
 
     private func makePlan(_ selection: RestoreSelection) throws(LeibrixError) -> Plan {
         output.say("Reading \(request.source)" + (request.untilMicros.map { ", up to \(timeText($0))" } ?? ""))
-        let staged: StagedServer = try source.stage(wanted: selection.wants)
+        let staged: StagedServer = try output.showingGrowth(of: source.folder) { () throws(LeibrixError) in
+            try source.stage(wanted: selection.wants)
+        }
         fault("restore-staged")
         let stored = try StoredDefinitions(client)
         try requireChosen(in: staged.state, stored.state)
@@ -200,15 +205,16 @@ package final class RestoreRun {
             else { return nil }
             return "The archive has nothing of \(target.home). This abandons all its tables and streams."
         }
-        if !losses.isEmpty {
-            guard !HomeReplacement.candidates(in: selection.view).isEmpty else {
-                throw LeibrixError(.notReady, "no running worker can take a home", hint: "Start one of this release.")
-            }
-            guard output.confirm(losses) else { throw Self.declined }
+        guard losses.isEmpty || !HomeReplacement.candidates(in: selection.view).isEmpty else {
+            throw LeibrixError(.notReady, "no running worker can take a home", hint: "Start one of this release.")
         }
+        let notes = RestoreNotes(request: request, staged: plan.staged, cluster: plan.definitions.state)
+        let risks: [String] = losses + (mayHaveOriginal ? notes.ofSharedSystems(targets) : [])
+        guard risks.isEmpty || output.confirm(risks + notes.ofDroppedRoles(targets)) else { throw Self.declined }
         try progress.write(client)
         for target in targets {
-            fenced[target.home] = try HomeReplacement(fencing: target.home, client, output) {
+            let seen: HomeRecord? = selection.view.record(of: target.home)
+            fenced[target.home] = try HomeReplacement(fencing: target.home, seen: seen, client, output) {
                 (origin) throws(LeibrixError) in
                 if !progress.origins.contains(origin) { progress.origins.append(origin) }
                 try progress.write(client)
@@ -275,6 +281,7 @@ package final class RestoreRun {
         } else if homes.contains(where: { before.record(of: $0)?.isRestored == true }) {
             lines.append("Users, grants on datasets and the list of databases are still those of the loaded file.")
         }
+        if progress.definitions == .kept { lines += notes.ofEarlierTime(plan.targets) }
         if try ClusterReport.read(client).keptCopies.contains(where: { homes.contains($0.home) }) {
             lines.append("The replaced copies stay on their disks: leibrix status lists them under kept copies.")
         }

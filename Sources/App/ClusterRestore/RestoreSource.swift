@@ -85,6 +85,9 @@ final class RestoreSource {
         locks.append(try HeldLock(scratch + "/lock", .create, refusal: refusal))
     }
 
+    /// What `stage` fills.
+    var folder: String { scratch + "/data" }
+
     func removeScratch() { try? Files.removeTree(scratch) }
 
     private func claimDirectory() throws(LeibrixError) {
@@ -118,7 +121,6 @@ final class RestoreSource {
 
     /// Replaces what an earlier call has made. Blocks.
     func stage(wanted: (DatabaseName) -> Bool) throws(LeibrixError) -> StagedServer {
-        let folder: String = scratch + "/data"
         try Files.removeTree(folder)
         if let bucket { return try stage(ArchiveRestore(bucket), in: folder, wanted) }
         let isBackup: Bool = DataLayout.isBackup(request.source)

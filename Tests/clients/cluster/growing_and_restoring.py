@@ -18,6 +18,7 @@ from containers import ROOT
 from imports import Up, rows
 from own_cluster import add_file, children, failure, free_port, get, one, psycopg, until
 from source_servers import postgres
+from suspension import await_suspension
 from waiting import until_done, until_equal
 
 program, folder = sys.argv[1], Path(sys.argv[2])
@@ -178,6 +179,9 @@ def make_server():
             201,
         )
         write(server.port)
+        session.close()
+        server.execute("ALTER TENANT acme SET (auto_suspend = '100ms')")
+        await_suspension(server, "acme")
         assert "a server runs on" in finish(begin("restore /var/lib/leibrix "), 1)
 
 
@@ -198,8 +202,9 @@ with postgres("wal_level=logical", "wal_sender_timeout=0") as (source, _):
             """a drop-in server moves into a cluster, and its directory stays as it was"""
             before = digests(folder / "leibrix")
             output = finish(begin("restore /var/lib/leibrix "))
-            assert "Passwords and settings" in output, output
+            assert "Passwords and settings" in output and "connects to 127.0.0.1" in output, output
             equal(digests(folder / "leibrix"), before)
+            connect().execute("ALTER TENANT acme SET (auto_suspend = NULL)")
             settle(3)
             compare()
 

@@ -10,7 +10,7 @@ import sys
 
 from check import checked, done, equal
 from imports import rows
-from own_cluster import Cluster, add_file, one, psycopg, read, until
+from own_cluster import Cluster, add_file, failure, one, psycopg, read, until
 from own_server import Server
 from waiting import until_done, until_equal
 
@@ -76,6 +76,8 @@ def equals_archive():
 add_file(f"{folder}/lake/first", "SELECT 1 AS n")
 with Server(program, f"{folder}/old", *SMALL) as old:
     old.execute("CREATE DATABASE shop")
+    old.execute("CREATE SOURCE clicks (n int)")
+    old.execute(f"CREATE SINK out FROM clicks INTO FILES (path = '{folder}/out') FORMAT JSON")
     for database in DATABASES:
         connect(database, old.port).execute("CREATE TABLE ledger AS SELECT 0 AS n")
 quiet = "--pg", "127.0.0.1:0", "--http", "127.0.0.1:0", *SMALL
@@ -100,12 +102,14 @@ with cluster:
     def _():
         """a move that is killed at each step ends rightly, and does not replace a served home again"""
         run("backup", f"{folder}/backup", "--data", f"{folder}/old/data")
+        assert "these start at once: sink out" in restore(f"{folder}/backup", status=1)
+        equal(states(), [])
         for step in STEPS:
-            restore(f"{folder}/backup", fault=step, status=137)
+            restore(f"{folder}/backup", "--yes", fault=step, status=137)
         until_equal(states, ["serving", "restoring"])
         connect().execute("INSERT INTO ledger VALUES (-1)")
         output = restore(f"{folder}/backup")
-        assert f"reads {folder}/lake" in output, output
+        assert f"reads {folder}/lake" in output and f"{folder}/out, for sink out" in output, output
         equal([ledger(), ledger("shop")], [[-1, 0], [0]])
         assert "has tenants, users" in restore(f"{folder}/backup", status=1)
         equal(list(pathlib.Path(folder).glob("leibrix-restore-*")), [])
@@ -184,6 +188,75 @@ with cluster:
         connect().execute("DROP DATABASE shop WITH (FORCE)")
         restore(url, "--tenant", "default", "--database", "shop", "--to", moment)
         equal(ledger("shop"), wanted)
+
+    @checked
+    def _():
+        """a database that was created again gets its rows back with their collation"""
+        moment = archived()
+        connect().execute("DROP DATABASE shop WITH (FORCE)")
+        connect().execute("CREATE DATABASE shop LOCALE_PROVIDER icu ICU_LOCALE 'sv'")
+        order = "SELECT min(t) FROM (VALUES ('a'), ('B')) v(t)"
+        equal(one(connect("shop"), order), "a")
+        restore(url, "--tenant", "default", "--database", "shop", "--to", moment, "--yes")
+        assert ledger("shop")
+        until_equal(lambda: one(connect("shop"), order), "B")
+
+    @checked
+    def _():
+        """a restore is undone, each time between keeps its own rows, and terms only grow"""
+
+        def back_to(moment):
+            restore(url, "--tenant", "default", "--database", "shop", "--to", moment, "--yes")
+            terms.append(one(connect(), "SELECT term FROM leibrix.homes WHERE database = 'shop'"))
+            return ledger("shop")
+
+        terms = []
+        # From here on the timeline has no commit, so the next one begins at the same place in the log.
+        first_rows = back_to(archived())
+        first = archived()
+        write()
+        second, second_rows = archived(), ledger("shop")
+        equal(back_to(first), first_rows)
+        between = archived()
+        equal(back_to(second), second_rows)
+        archived()
+        equal(back_to(between), first_rows)
+        equal(terms, sorted(set(terms)))
+
+    @checked
+    def _():
+        """an answer does not hold for a history that has begun since the question, which names dropped roles"""
+        connect().execute("CREATE USER gone; GRANT SELECT ON ledger TO gone")
+        words = url, "--tenant", "default", "--database", "leibrix", "--to"
+        moment = archived()
+        connect().execute("REVOKE SELECT ON ledger FROM gone; DROP USER gone")
+        keyboard, terminal = os.openpty()
+        command = [program, "cluster", "restore", *words, moment, *cluster.options]
+        pipes = {"stdin": terminal, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        with subprocess.Popen(command, cwd=folder, text=True, **pipes) as slow:
+            try:
+                assert any("the cluster lacks: gone" in line for line in slow.stdout)
+                restore(*words, archived(), "--yes")
+                write()
+                wanted = ledger()
+            finally:
+                os.write(keyboard, b"yes\n")
+            assert "another command has changed" in slow.stdout.read()
+        equal(ledger(), wanted)
+
+    @checked
+    def _():
+        """a dataset stays hidden when a restore takes away the schema that hid it"""
+        cluster.user("ana").close()
+        moment = archived()
+        connect().execute("CREATE SCHEMA hr")
+        connect().execute("CREATE DATASET hr.pay FROM source.first")
+        restore(url, "--tenant", "default", "--database", "leibrix", "--to", moment, "--yes")
+        equal(rows(connect(), "TABLE hr.pay"), [(1,)])
+        for sql in "TABLE hr.pay", "CREATE SCHEMA hr":
+            equal(failure(cluster.connect("ana").execute, sql).sqlstate, "42501")
+        connect().execute("CREATE SCHEMA hr; GRANT USAGE ON SCHEMA hr TO ana")
+        equal(rows(cluster.connect("ana"), "TABLE hr.pay"), [(1,)])
 
     @checked
     def _():

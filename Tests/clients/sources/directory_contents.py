@@ -15,6 +15,7 @@ from containers import ROOT
 from imports import Up, rows
 from own_cluster import failure, psycopg, until
 from source_servers import postgres
+from suspension import await_suspension
 from waiting import until_done
 
 program, folder = sys.argv[1], pathlib.Path(sys.argv[2])
@@ -82,6 +83,8 @@ with postgres("wal_level=logical") as (source, _):
     with up("first", "--archive-url", url) as first:
         use(first)
         wanted = answers(first)
+        first.execute("ALTER TENANT acme SET (auto_suspend = '100ms')")
+        await_suspension(first, "acme")
         used = set(os.listdir(data))
         run("backup", folder / "saved", "--data", data)
         first.process.terminate()

@@ -24,7 +24,7 @@ struct ClusterRecovery {
             }
             request.untilMicros = micros
         }
-        let output = RestoreOutput(say: Console.line) { confirm($0) }
+        let output = RestoreOutput(say: { Console.line($0) }, confirm: { confirm($0) })
         try RestoreRun(request, configuration, output).run()
     }
 
