@@ -30,9 +30,7 @@ struct TenantCostBench {
     private let seconds: Double
 
     static func run(_ options: TenantCostOptions, _ context: BenchContext) throws -> BenchReport {
-        let rows = Int(300_000 * context.scale)
-        let sample = EventSample(folder: Files.absolute("\(context.cache)/events-\(rows)"), rows: rows)
-        try sample.write(try Database(DatabaseConfiguration(threads: context.threads)).connect())
+        let sample: EventSample = try makeSample(rows: Int(300_000 * context.scale), context)
         let seconds: Double = context.runsPeers ? 20 * Double(context.rounds) : 1
         let bench = TenantCostBench(context: context, options: options, sample: sample, seconds: seconds)
         let settings: [(name: String, value: String)] = [
@@ -43,6 +41,12 @@ struct TenantCostBench {
             name: options.active == nil ? "tenants-awake" : "tenants-suspended", settings: context.settings + settings)
         report.figures = try options.active.map { try bench.suspended(active: $0) } ?? bench.awake()
         return report
+    }
+
+    private static func makeSample(rows: Int, _ context: BenchContext) throws -> EventSample {
+        let sample = EventSample(folder: Files.absolute("\(context.cache)/events-\(rows)"), rows: rows)
+        try sample.write(try Database(DatabaseConfiguration(threads: context.threads)).connect())
+        return sample
     }
 
     private func awake() throws -> [BenchFigure] {
@@ -73,7 +77,12 @@ struct TenantCostBench {
             defer { fleet.stop() }
             return try latencies(fleet, active: active)
         }()
-        let fleet = try TenantFleet(context, sample, count: options.tenants, options: ["auto_suspend = '2s'"])
+        // A tenant that no phase resumes has one row a day: as many epochs, files and records, which is all that counts
+        // of it. A thousand whole copies would be 17 GB to write.
+        let visited: Int = max(active + 2 * Int(seconds), Self.resumesMax)
+        let fleet = try TenantFleet(
+            context, sample, count: options.tenants, options: ["auto_suspend = '2s'"],
+            unvisited: (visited, try Self.makeSample(rows: 1, context)))
         defer { fleet.stop() }
         try fleet.waitUntilSuspended()
         var figures: [BenchFigure] = idle(fleet, "all suspended", atMost: (400, 1, nil))
@@ -100,10 +109,10 @@ struct TenantCostBench {
         ]
     }
 
-    /// One after the other. Each has a poll due, unless the phases are short.
+    /// One after the other. These have loaded first, so each has a poll due, unless the whole run is short.
     private func resumes(_ fleet: TenantFleet) throws -> BenchFigure {
         let tiles: [SampleDashboard.Tile] = EventPage.loads(.wide, of: sample, count: 1)[0].tiles()
-        let times: [Double] = try (0..<fleet.count).suffix(Self.resumesMax).map { tenant in
+        let times: [Double] = try (0..<fleet.count).prefix(Self.resumesMax).map { tenant in
             let (seconds, connection) = try Timing.seconds {
                 let connection: PostgresConnection = try fleet.connect(tenant)
                 _ = try connection.query(tiles[tenant % tiles.count].sql)

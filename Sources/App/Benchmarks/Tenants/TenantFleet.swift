@@ -15,23 +15,40 @@ final class TenantFleet: @unchecked Sendable {
         var cpuSeconds: Double
     }
 
+    private static let suspensionSecondsMax: Int = 120
+
     let count: Int
     let server: BenchServer
     private let folder: String
     private let sample: EventSample
 
-    /// Returns when every tenant has loaded. `options` are added to those of CREATE TENANT.
-    init(_ context: BenchContext, _ sample: EventSample, count: Int, options: [String] = []) throws {
+    /// Returns when every tenant has loaded. `options` are added to those of CREATE TENANT. The tenants from
+    /// `unvisited.first` on get `unvisited.sample` instead.
+    init(
+        _ context: BenchContext, _ sample: EventSample, count: Int, options: [String] = [],
+        unvisited: (first: Int, sample: EventSample)? = nil
+    ) throws {
         (self.count, self.sample) = (count, sample)
         folder = try context.temporaryFolder("tenants")
         server = try BenchServer(context, folder: folder)
         context.progress("loading \(count) tenants of \(sample.rows) events")
         let failure = Lock<(any Error)?>(nil)
-        DispatchQueue.concurrentPerform(iterations: count) { tenant in
-            guard failure.withLock({ $0 == nil }) else { return }
-            do { try add(tenant, options: ["cpu = 1"] + options) } catch { failure.withLock { $0 = error } }
+        // Some start their processes while others wait for the disk.
+        let (pool, group) = (BlockingPool(name: "bench-tenants", threads: 2 * context.threads), DispatchGroup())
+        for tenant in 0..<count {
+            let own: EventSample? = tenant >= unvisited?.first ?? count ? unvisited?.sample : nil
+            group.enter()
+            pool.start { [self] in
+                defer { group.leave() }
+                guard failure.withLock({ $0 == nil }) else { return }
+                do { try add(tenant, options: ["cpu = 1"] + options, own) } catch { failure.withLock { $0 = error } }
+                if tenant % 100 == 99 { context.progress("\(tenant + 1) tenants") }
+            }
         }
-        if let error = failure.withLock({ $0 }) { throw error }
+        group.wait()
+        guard let error = failure.withLock({ $0 }) else { return }
+        stop()
+        throw error
     }
 
     func stop() {
@@ -39,7 +56,8 @@ final class TenantFleet: @unchecked Sendable {
         try? FileManager.default.removeItem(atPath: folder)
     }
 
-    func add(_ tenant: Int, options: [String]) throws {
+    func add(_ tenant: Int, options: [String], _ other: EventSample? = nil) throws {
+        let sample: EventSample = other ?? sample
         let all: [String] = options + ["memory = '512MB'", "folders = [\(sqlString(sample.folder))]"]
         let admin: PostgresConnection = try server.connect()
         defer { admin.close() }
@@ -63,7 +81,13 @@ final class TenantFleet: @unchecked Sendable {
     }
 
     func waitUntilSuspended() throws {
-        while try value("SELECT count(*) FROM leibrix.tenants WHERE state = 'suspended'") != "\(count)" { sleep(1) }
+        for _ in 0..<Self.suspensionSecondsMax {
+            if try value("SELECT count(*) FROM leibrix.tenants WHERE state = 'suspended'") == "\(count)" { return }
+            sleep(1)
+        }
+        throw LeibrixError(
+            .internal, "not all tenants were suspended",
+            detail: try value("SELECT string_agg(name || ': ' || kept_awake_by, '; ') FROM leibrix.tenants"))
     }
 
     var cost: Cost {
