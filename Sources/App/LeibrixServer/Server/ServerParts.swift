@@ -118,19 +118,7 @@ package final class ServerParts: Sendable {
         let isolation = TenantIsolation(configuration, principals)
         let serves: @Sendable (String) -> Bool = { store == nil ? $0 == first : !isolation.applies(to: $0) }
         self.serves = serves
-        let suspended: [String] =
-            server != nil
-            ? []
-            : principals.tenants.map(\.name).filter {
-                Files.exists(Suspension.path(of: $0, in: directory))
-            }
-        let quotas: QuotaSource =
-            if let server { .server(server) } else {
-                .own(
-                    TenantResources(
-                        configuration, isolation,
-                        stored: try records.load(ControlScope(tenantsWithoutEpochs: suspended))))
-            }
+        let quotas: QuotaSource = try Self.quotas(configuration, directory, isolation, principals, server)
         var engine = try Self.datasets(configuration, directory, principals, rules, cluster?.member)
         engine.claimBudget = { quotas.claimDatasetMemory(held: $0, more: $1) }
         engine.awaitLoadTurn = { quotas.awaitLoadTurn() }
@@ -183,6 +171,18 @@ package final class ServerParts: Sendable {
             if case .delete(.user(let name)) = write { self?.sql.terminateSessions(of: name) }
         }
         publishGauges()
+    }
+
+    private static func quotas(
+        _ configuration: Configuration, _ directory: String, _ isolation: TenantIsolation,
+        _ principals: PrincipalDirectory, _ server: CallLink?
+    ) throws(LeibrixError) -> QuotaSource {
+        if let server { return .server(server) }
+        let suspended: [String] = principals.tenants.map(\.name).filter {
+            Files.exists(Suspension.path(of: $0, in: directory))
+        }
+        let stored: ControlState = try principals.store.load(ControlScope(tenantsWithoutEpochs: suspended))
+        return .own(TenantResources(configuration, isolation, stored: stored))
     }
 
     private static func processes(

@@ -79,10 +79,7 @@ package final class TenantParts: Sendable {
             let place = TenantPlace(tenant.name, database: name)
             return storage.home.map { DatabaseCoordinator(place, homes, $0, tables, configuration) }
         }
-        let definitions: any ControlStore =
-            if let coordinator { try StreamDefinitions(storage, worker: principals.store, coordinator) } else {
-                principals.store
-            }
+        let definitions: any ControlStore = try Self.streamDefinitions(storage, principals, coordinator)
         let engine = try Self.open(Self.engine(tenant, name, configuration, directory))
         connection = try engine.connect()
         shards?.install(into: connection)
@@ -128,6 +125,13 @@ package final class TenantParts: Sendable {
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
         try start(tenant, datasets, cluster, engine, directory)
+    }
+
+    private static func streamDefinitions(
+        _ storage: TenantStorage, _ principals: PrincipalDirectory, _ coordinator: DatabaseCoordinator?
+    ) throws(LeibrixError) -> any ControlStore {
+        guard let coordinator else { return principals.store }
+        return try StreamDefinitions(storage, worker: principals.store, coordinator)
     }
 
     private static func mirrorHome(_ tenant: String, _ cluster: HomeKeeper?, _ copy: HomeCopy?) -> MirrorHome? {

@@ -23,7 +23,8 @@ extension EngineState {
 }
 
 extension DatasetEngine {
-    private static let resumePollMS: Int = 5
+    /// A statement that waits looks again at each of its rounds.
+    private static let resumeTimer = Deadlines()
 
     /// For the next `DatasetResume`.
     package var confirmedMicros: [Int64: Int64] {
@@ -59,7 +60,9 @@ extension DatasetEngine {
         let deadlineMS: Int64 = min(
             state.withLock { $0.resumeDeadlineMS }, atMostMS.map { steadyMS + Int64($0) } ?? .max)
         while steadyMS < deadlineMS, state.withLock({ $0.datasets[key]?.isResuming == true }) {
-            try? await Task.sleep(for: .milliseconds(Self.resumePollMS))
+            await withCheckedContinuation { (waiting: CheckedContinuation<Void, Never>) in
+                _ = Self.resumeTimer.arm(milliseconds: 1) { waiting.resume() }
+            }
             try check()
         }
         let now: Int64 = nowMicros
