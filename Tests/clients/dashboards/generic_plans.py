@@ -139,7 +139,8 @@ with Server(program, f"{folder}/server") as server:
         @checked
         def literals():
             """texts that differ only in literals share a plan, and a literal that was constant may change"""
-            for sql in STATEMENTS[:3] + STATEMENTS[5:]:
+            # The last two have a text outside a comparison, which is no slot.
+            for sql in STATEMENTS[:3] + STATEMENTS[5:-2]:
                 learn(sql, as_literals=True)
                 for own in EXTREMES:
                     judge(sql, as_literals=True, **own)
@@ -228,6 +229,30 @@ with Server(program, f"{folder}/server") as server:
         for sql in f"SELECT s::text FROM {inner} s", f"SELECT name FROM (UNPIVOT {inner} ON COLUMNS(*))":
             for _ in range(12):
                 judge(sql, as_literals=True)
+
+    @checked
+    def late_switch():
+        """a text that is only tested for NULL may become NULL after the six switches that choose a plan"""
+        global session, plain
+        session, plain = connect("public")
+        for one in session, plain:
+            one.execute("SET sql_dialect = duckdb")
+        unused = {f"unused{number}": None for number in range(6)}
+        sql = "SELECT count(*) FROM sales WHERE seller = %(seller)s"
+        sql += "".join(f" AND %({name})s IS NULL" for name in unused)
+        sql += " AND (%(buyer)s IS NULL OR price > 100)"
+        learn(sql, **unused)
+        judge(sql, buyer=None, **unused)
+
+    @checked
+    def computed_sets():
+        """a computed key is NULL in the grouping sets that lack it, though its values vary"""
+        global session, plain
+        session, plain = connect("live")
+        for key, as_literals in ("buyer || %(buyer)s", False), ("buyer > %(buyer)s", True):
+            sql = f"SELECT buyer, {key}, count(*) FROM sales WHERE seller = %(seller)s GROUP BY ROLLUP (buyer, {key})"
+            for _ in range(12):
+                judge(sql, as_literals=as_literals)
 
     @checked
     def wider_bounds():

@@ -74,9 +74,21 @@ std::set<OptimizerType> RulesThatCopy(LogicalOperator &plan) {
 	return rules;
 }
 
+// Each literal, and each use of a text, has its own slot, so the binder no longer finds such a key in the select list.
+// It would compute it from the other keys, which differs where a grouping set leaves one of them out.
+//
+//   SELECT qty, qty > 5 … GROUP BY ROLLUP (qty, qty > 5)
+bool HasSetsOfComputedKeys(const LogicalAggregate &aggregate) {
+	auto is_column = [](const Bound &key) { return ColumnOf(*key) != nullptr; };
+	return aggregate.grouping_sets.size() > 1 &&
+	       !std::all_of(aggregate.groups.begin(), aggregate.groups.end(), is_column);
+}
+
 // The scans of changes and row locks read row ids, and have their own way to an index.
 bool IsUnsuitable(LogicalOperator &op) {
-	if (!ScanOf(op)) {
+	if (op.type == LogicalOperatorType::LOGICAL_AGGREGATE_AND_GROUP_BY) {
+		return HasSetsOfComputedKeys(op.Cast<LogicalAggregate>());
+	} else if (!ScanOf(op)) {
 		return false;
 	}
 	auto &ids = op.Cast<LogicalGet>().GetColumnIds();

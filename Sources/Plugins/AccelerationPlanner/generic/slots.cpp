@@ -179,6 +179,8 @@ void Slots::TypeParameters(QueryNode &query, const ParameterValues &values) {
 		if (value.IsNull() || value.type() == LogicalType::BOOLEAN) {
 			fix(place, name);
 		} else if (value.type().id() == LogicalTypeId::VARCHAR) {
+			// Fit checks it even if a settled test for NULL was its only use.
+			typed.emplace(name, EmptySlot(value.type()));
 			// A text stays DuckDB's own parameter, since it takes the type of its use as a literal does. DuckDB
 			// finds that only for a parameter with one use.
 			if (auto earlier = uses[name]++) {
