@@ -204,7 +204,6 @@ with postgres("wal_level=logical", "wal_sender_timeout=0") as (source, _):
             output = finish(begin("restore /var/lib/leibrix "))
             assert "Passwords and settings" in output and "connects to 127.0.0.1" in output, output
             equal(digests(folder / "leibrix"), before)
-            connect().execute("ALTER TENANT acme SET (auto_suspend = NULL)")
             settle(3)
             compare()
 

@@ -16,6 +16,9 @@ internal import Shards
 internal import Visitors
 
 package final class WorkerLinks: Sendable {
+    /// A tenant's process is not suspended for so long after a standby's link. From then on the new copy keeps it awake.
+    private static let arrivalNanos: UInt64 = 5_000_000_000
+
     private let parts: ServerParts
     private let homes: HomeKeeper
     private let http: HTTPServer<ServerState>
@@ -63,7 +66,9 @@ package final class WorkerLinks: Sendable {
         }
         if let lease = try await lease(for: request) {
             defer { extendLifetime(lease) }
-            return try await pass(link, request, to: lease.process)
+            try await pass(link, request, to: lease.process)
+            if kind == "standby" { await link.socket.loop.sleep(nanos: Self.arrivalNanos) }
+            return
         }
         if let kind = kind.flatMap(ReplicaRequest.init(rawValue:)) {
             return try await link.reply(try await replicas.answer(kind, request))
