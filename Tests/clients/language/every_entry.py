@@ -32,7 +32,7 @@ GROUP = 150
 class Setting:
     """The flags of Leibrix, the options of CREATE DATABASE, and what begins a session of either side.
 
-    With such options the walk is in a second database, which has no datasets or streams.
+    With such options the walk is in a second database. Datasets and mirrors are in the first, with the judge's collation.
     """
 
     flags: tuple = ()
@@ -53,20 +53,24 @@ class Stage:
     def __init__(self, server, postgres, setting, folder):
         self.findings, self.lake = Findings(), f"{folder}/lake"
         os.makedirs(self.lake)
-        self.has_datasets = not setting.database
-        name = "leibrix" if self.has_datasets else "collated"
+        self.is_collated = bool(setting.database)
+        name = "collated" if self.is_collated else "leibrix"
         postgres.execute("CREATE DATABASE leibrix")
-        for side in [] if self.has_datasets else [postgres, server]:
+        for side in [postgres, server] if self.is_collated else []:
             side.execute(f"CREATE DATABASE {name} {setting.database}")
         self.judge_uri = f"postgresql://admin@127.0.0.1:{postgres.info.port}/{name}"
         self.product, self.judge = (Side(port, setting.session, name) for port in (server.port, postgres.info.port))
-        for side in self.product, self.judge:
+        self.first = Side(server.port, setting.session) if self.is_collated else self.product
+        for side in dict.fromkeys([self.product, self.first, self.judge]):
             side.must("".join(f"CREATE EXTENSION IF NOT EXISTS {name}; " for name in EXTENSIONS))
             side.must("CREATE TABLE journal (id int); CREATE TYPE mood AS ENUM ('low', 'high')")
             side.must("CREATE SEQUENCE counter; CREATE SEQUENCE started; SELECT nextval('started')")
         catalogs = ("judge", "postgres", self.judge_uri), ("lake", "parquet", f"file://{self.lake}")
-        for catalog, kind, uri in catalogs if self.has_datasets else ():
-            self.product.must(f"CREATE CATALOG {catalog} WITH (type = '{kind}', uri = '{uri}', dialect = 'postgres')")
+        for catalog, kind, uri in catalogs:
+            self.first.must(f"CREATE CATALOG {catalog} WITH (type = '{kind}', uri = '{uri}', dialect = 'postgres')")
+        if self.is_collated:
+            self.judge.must("CREATE TABLE marks (id int)")
+            self.first.must("IMPORT DATASETS FROM judge LIMIT TO (marks) WITH (keep_collations = true)")
         numbers = "SELECT NULL::citext, NULL::citext[], NULL::hstore, NULL::hstore[]"
         self.extension_types = dict(zip(self.judge.ask(numbers).types, self.product.ask(numbers).types))
 
@@ -80,7 +84,7 @@ class Stage:
 
 def walk(stage, options):
     expressions = expression_entries(stage.product, stage.judge)
-    statements = statement_entries() if stage.has_datasets else {}
+    statements = {} if stage.is_collated else statement_entries()
     entries = expressions | statements
     check("every listed entry has a sample", lambda: equal([name for name, cases in entries.items() if not cases], []))
     draw = random.Random(options.seed)
@@ -97,6 +101,8 @@ def walk(stage, options):
         "the judge answers a sample of each entry",
         lambda: equal([name for name in required if sampled.isdisjoint(entries[name])], []),
     )
+    if not options.only:
+        check("each relation had its frame", lambda: all(map(stage.findings.compared.get, ("table", "dataset", "view"))))
     print(f"seed {options.seed}: {len(chosen)} of {len(entries)} entries, {stage.product.statements} statements")
     print("comparisons:", dict(stage.findings.compared))
 
@@ -122,7 +128,7 @@ def main():
     findings = stage.findings
     check("all differences are known", lambda: equal(len(findings.unknown), 0))
     check("each known difference has its row in differences.md", lambda: equal(findings.undocumented(), []))
-    if options.share == 1 and not options.only and stage.has_datasets:
+    if options.share == 1 and not options.only and not stage.is_collated:
         check("each known difference still exists", lambda: equal(findings.outdated(), []))
     done()
 

@@ -79,10 +79,11 @@ class ExpressionWalk:
     def holds(self, relation, kind):
         """Whether a table or a source can have a column of the type."""
         if (relation, kind) not in self.holders:
-            is_made = not self.product.ask(f"CREATE {relation} probe (c {cast_name(kind)})").state
+            side = self.stage.first if relation == "SOURCE" else self.product
+            is_made = not side.ask(f"CREATE {relation} probe (c {cast_name(kind)})").state
             self.holders[relation, kind] = is_made
             if is_made:
-                self.product.must(f"DROP {relation.split()[-1]} probe")
+                side.must(f"DROP {relation.split()[-1]} probe")
         return self.holders[relation, kind]
 
     def oid(self, side, kind):
@@ -184,6 +185,8 @@ class Relations:
         arguments = dict.fromkeys(argument for case in cases for argument in case.arguments)
         self.columns = {argument: f"c{place}" for place, argument in enumerate(arguments)}
         self.views = 0
+        # The product's first database, which has the datasets and streams.
+        self.first, self.is_collated = walk.stage.first, walk.stage.is_collated
 
     def definition(self, arguments):
         return (
@@ -199,20 +202,20 @@ class Relations:
         for side in [self.product] if self.is_engine else [self.product, self.walk.judge]:
             side.must(f"CREATE TABLE {self.name} {self.definition(self.columns)}")
             side.must(f"INSERT INTO {self.name} {self.rows(self.columns)}")
-        agreeing = self.on_columns("table", self.name, self.cases)
-        self.beside_parameters("table", self.name, agreeing)
-        if self.walk.stage.has_datasets:
+        agreeing = self.on_columns("table", self.product, self.name, self.cases)
+        self.beside_parameters("table", self.product, self.name, agreeing)
+        # The engine's types come from a lake, which has no collation.
+        if not (self.is_collated and self.is_engine):
             self.on_dataset_and_views(agreeing)
         self.product.must(f"DROP TABLE {self.name}")
 
     def on_dataset_and_views(self, agreeing):
         loaded = self.load()
-        cases = self.on_columns(
-            "dataset", f"{self.name}_dataset", [case for case in agreeing if loaded.issuperset(case.arguments)]
-        )
-        self.beside_parameters("dataset", f"{self.name}_dataset", cases)
-        self.in_views([case for case in agreeing if case.shape != "window"])
-        self.product.must(f"DROP DATASET {self.name}_dataset")
+        held = [case for case in agreeing if loaded.issuperset(case.arguments)]
+        cases = self.on_columns("dataset", self.first, f"{self.name}_dataset", held)
+        self.beside_parameters("dataset", self.first, f"{self.name}_dataset", cases)
+        self.in_views([case for case in (held if self.is_collated else agreeing) if case.shape != "window"])
+        self.first.must(f"DROP DATASET {self.name}_dataset")
 
     def load(self):
         """Makes the dataset. Returns the arguments whose columns have their table's type there."""
@@ -226,10 +229,12 @@ class Relations:
         else:
             names = ", ".join(["id", *columns.values()])
             self.walk.judge.must(f"CREATE TABLE {self.name}_origin AS SELECT {names} FROM {self.name}")
-        self.product.must(f"CREATE DATASET {self.name}_dataset FROM {origin}")
-        self.product.must(f"REFRESH DATASET {self.name}_dataset")
+            self.walk.judge.must(f"ALTER TABLE {self.name}_origin ADD PRIMARY KEY (id)")
+        self.first.must(f"CREATE DATASET {self.name}_dataset FROM {origin}")
+        self.first.must(f"REFRESH DATASET {self.name}_dataset")
         types = "SELECT " + ", ".join(f"typeof({column})" for column in [*columns.values(), "id"]) + " FROM {} LIMIT 1"
-        (stored,), (loaded,) = (self.product.must(types.format(name)) for name in (self.name, f"{self.name}_dataset"))
+        (stored,) = self.product.must(types.format(self.name))
+        (loaded,) = self.first.must(types.format(f"{self.name}_dataset"))
         return {argument for argument, one, other in zip(columns, stored, loaded) if one == other}
 
     def query(self, batch, relation, operands):
@@ -261,16 +266,16 @@ class Relations:
             if self.walk.findings.note(kind, frame, case.label, sql, expected, got) and not expected.state
         ]
 
-    def on_columns(self, frame, relation, cases):
+    def on_columns(self, frame, side, relation, cases):
         agreeing, pending = [], list(batches(cases))
         for batch in pending:
             sql = self.query(batch, relation, self.all_columns)
-            found = self.compare(frame, batch, sql, self.expected(batch, self.all_columns), self.product.ask(sql))
+            found = self.compare(frame, batch, sql, self.expected(batch, self.all_columns), side.ask(sql))
             agreeing += found or []
             pending += [[case] for case in batch] if found is None else []
         return agreeing
 
-    def beside_parameters(self, frame, relation, cases):
+    def beside_parameters(self, frame, side, relation, cases):
         """The first argument is a column, and the others are undeclared parameters."""
 
         def parameters(case):
@@ -279,9 +284,9 @@ class Relations:
         for case in cases:
             if values := [value for _, value in case.arguments[1:]]:
                 sql = self.query([case], relation, parameters)
-                got = self.product.ask(sql, values)
+                got = side.ask(sql, values)
                 if case.is_own:
-                    expected = any_types(self.product.ask(self.query([case], relation, self.untyped)), got)
+                    expected = any_types(side.ask(self.query([case], relation, self.untyped)), got)
                 else:
                     expected = self.walk.ask(self.walk.judge, self.query([case], self.name, parameters), values)
                 self.compare(f"undeclared on a {frame}", [case], f"{sql} with {values}", expected, got)
@@ -303,22 +308,30 @@ class Relations:
             ]
 
     def views_to_split(self, views):
-        """A view sees only the rows that arrive after its creation, so each round has a new source."""
+        """A view sees only the rows that arrive after its creation, so each round has a new source.
+
+        A source has no collation, so a collated walk has a mirror in its place.
+        """
         source = f"{self.name}_source"
         arguments = dict.fromkeys(argument for _, batch, _ in views for case in batch for argument in case.arguments)
-        self.product.must(f"CREATE SOURCE {source} {self.definition(arguments)}")
+        if self.is_collated:
+            names = ", ".join(["id", *(self.columns[argument] for argument in arguments)])
+            self.first.must(f"CREATE MIRROR {source} ({names}) FROM judge.public.{self.name}_origin")
+        else:
+            self.first.must(f"CREATE SOURCE {source} {self.definition(arguments)}")
         queries = [self.query(batch, source, operands) for _, batch, operands in views]
         made = [
-            self.product.ask(f"CREATE MATERIALIZED VIEW {source}_{place} AS {sql}") for place, sql in enumerate(queries)
+            self.first.ask(f"CREATE MATERIALIZED VIEW {source}_{place} AS {sql}") for place, sql in enumerate(queries)
         ]
-        self.product.must(f"INSERT INTO {source} {self.rows(arguments)}")
+        if not self.is_collated:
+            self.first.must(f"INSERT INTO {source} {self.rows(arguments)}")
         undecided = []
         for place, (frame, batch, operands) in enumerate(views):
-            got = made[place] if made[place].state else self.product.ask(f"SELECT * FROM {source}_{place}")
+            got = made[place] if made[place].state else self.first.ask(f"SELECT * FROM {source}_{place}")
             expected = self.expected(batch, operands)
             # A view skips the row for which a SELECT fails.
             got = replace(got, state=expected.state) if expected.state and not got.state else got
             if self.compare(frame, batch, queries[place], expected, got) is None:
                 undecided.append(views[place])
-        self.product.must(f"DROP SOURCE {source} CASCADE")
+        self.first.must(f"DROP {'MIRROR' if self.is_collated else 'SOURCE'} {source} CASCADE")
         return undecided

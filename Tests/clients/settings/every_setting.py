@@ -36,6 +36,7 @@ BENCHMARK_STATEMENTS = 5
 # Bytes, glibc and ICU each order them differently.
 COLLATED_TEXTS = ["", "x-9", "Y", "é10", "x a text that is too long to be inlined"]
 COLLATED_POLICY = "s >= 'x' OR a = 1"
+COLLATIONS = {"glibc": "en_US.utf8", "icu": "en-x-icu"}
 
 
 @dataclass(frozen=True)
@@ -81,9 +82,8 @@ class Round(contextlib.ExitStack):
         data.choose_policies(has_function)
         is_duckdb = self.dialect == "duckdb"
         locale = LOCALES.get(options.collation, "")
-        # Only a lake's tables can be divided, and they have no collation. Their holders join collated ones.
         for relation in data.relations.values() if locale and self.setting.layout in ("spread", "shards") else ():
-            relation.is_by_bytes = bool(relation.key or relation.name == "t3")
+            relation.collation = COLLATIONS[options.collation] if relation.key or relation.name == "t3" else None
         self.judge = judges.DuckDB(data) if is_duckdb else judges.Postgres(postgres, data, self.has_datasets, locale)
         self.callback(self.judge.close)
         servers = Servers(options.program, folder, self.setting.layout, ["LBX_CHECK_KEPT_PLANS=1"])
@@ -189,7 +189,7 @@ class Round(contextlib.ExitStack):
             self.servers.await_mirrors(self.judge)
         for relation in {str(relation): relation for relation, _ in changes if self.has_datasets}.values():
             self.data.write_files(relation)
-            self.servers.execute(f"REFRESH DATASET {relation}")
+            self.servers.execute(f"REFRESH DATASET {relation.dataset}")
 
     def revoke(self):
         self.judge.revoke_role()

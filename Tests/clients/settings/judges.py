@@ -25,8 +25,9 @@ def access_statements(data, kind):
         yield f"GRANT SELECT ON ALL TABLES IN SCHEMA {schema} TO viewer"
     for relation in data.relations.values():
         if relation.policy:
-            yield f"CREATE POLICY own ON {relation} TO viewer USING ({relation.policy})"
-            yield f"ALTER {kind} {relation} ENABLE ROW LEVEL SECURITY"
+            name, policy = (relation.dataset, relation.dataset_policy) if kind == "DATASET" else (relation, relation.policy)
+            yield f"CREATE POLICY own ON {name} TO viewer USING ({policy})"
+            yield f"ALTER {kind} {name} ENABLE ROW LEVEL SECURITY"
 
 
 class Postgres:

@@ -116,8 +116,8 @@ class Servers(contextlib.ExitStack):
         os.makedirs(f"{data.folder}/lake", exist_ok=True)
         self.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = '{data.folder}/lake', dialect = '{dialect}')")
         for relation, source in zip(relations, sources):
-            self.execute(f"CREATE DATASET {relation} FROM {source} {self.dataset_options(data, relation)}")
-            self.execute(f"REFRESH DATASET {relation}")
+            self.execute(f"CREATE DATASET {relation.dataset} FROM {source} {self.dataset_options(data, relation)}")
+            self.execute(f"REFRESH DATASET {relation.dataset}")
         self.await_placement()
 
     def load_collated_datasets(self, data, postgres):
@@ -125,10 +125,13 @@ class Servers(contextlib.ExitStack):
         self.execute(f"CREATE CATALOG origin WITH (type = 'postgres', uri = '{postgres.uri}', dialect = 'postgres')")
         self.execute("IMPORT DATASETS FROM origin LIMIT TO (marks) WITH (keep_collations = true)")
         for relation in data.relations.values():
-            if not relation.is_by_bytes:
+            if not relation.collation:
                 self.execute(f"CREATE DATASET {relation} FROM origin.{relation} {self.dataset_options(data, relation)}")
                 self.execute(f"REFRESH DATASET {relation}")
-        self.load_datasets(data, [own for own in data.relations.values() if own.is_by_bytes], "postgres")
+        divided = [own for own in data.relations.values() if own.collation]
+        self.load_datasets(data, divided, "postgres")
+        for relation in divided:
+            self.execute(relation.collating_view)
 
     def load_tables(self, data):
         """Large ones come through a dataset, since COPY is slow in a debug build."""

@@ -1,5 +1,6 @@
 """The rows of a round, in plain DuckDB: the generator's tables and a small workload of the benchmarks."""
 
+import re
 import sys
 from dataclasses import dataclass
 from pathlib import Path
@@ -36,18 +37,31 @@ class Relation:
     # Only large tables have one.
     key: str | None
     policy: str | None = None
-    # In a collated database.
-    is_by_bytes: bool = False
+    # Only a lake's tables can be divided, and they have no collation. So a view of this name gives them this one.
+    collation: str | None = None
 
     def __str__(self):
         return f"{self.schema}.{self.name}"
 
     @property
+    def dataset(self):
+        return f"{self}_rows" if self.collation else str(self)
+
+    @property
+    def dataset_policy(self):
+        return re.sub(r"\bs\b", f's COLLATE "{self.collation}"', self.policy) if self.collation else self.policy
+
+    @property
+    def collating_view(self):
+        columns = [
+            f'"{name}" COLLATE "{self.collation}" AS "{name}"' if kind.startswith("VARCHAR") else f'"{name}"'
+            for name, kind in self.types.items()
+        ]
+        return f"CREATE VIEW {self} AS SELECT {', '.join(columns)} FROM {self.dataset}"
+
+    @property
     def definition(self):
-        types = POSTGRES_TYPES
-        if self.is_by_bytes:
-            types = types | {"VARCHAR": 'text COLLATE "C"', "VARCHAR[]": 'text[] COLLATE "C"'}
-        columns = [f'"{name}" {types.get(kind, kind)}' for name, kind in self.types.items()]
+        columns = [f'"{name}" {POSTGRES_TYPES.get(kind, kind)}' for name, kind in self.types.items()]
         return f"CREATE TABLE {self} ({', '.join(columns)}{', PRIMARY KEY (id)' if self.key == 'id' else ''})"
 
 
