@@ -15,6 +15,8 @@ extension SourceRights {
         var hasCollations: Bool = false
     }
 
+    private static let textTypes: Set<String> = ["text", "character", "char", "varchar", "bpchar", "citext"]
+
     /// Why a grant on the relation would show other rows, because of a collation or of its name.
     func hazard(of relation: Relation, _ imported: ImportedObjects) -> String? {
         if let other = namesake(answeredBy: relation.name, imported) {
@@ -70,10 +72,16 @@ extension SourceRights {
         guard let definition = try? SQLText(function.definition) else { return true }
         let bodies: [SQLText] = definition.tokens.filter { $0.kind == .dollarString }
             .compactMap { definition.stringValue($0) }.compactMap { try? SQLText($0) }
+        // A parameter or a variable may have the name of a column that is not text.
+        let declared: [String] = ([definition] + bodies).flatMap { text in
+            text.tokens.indices.filter { Self.textTypes.contains(text.name(text.token(at: $0 + 1)) ?? "") }
+                .compactMap { text.name(text.tokens[$0]) }
+        }
+        let plain: Set<String> = columns.plain.subtracting(declared)
         return ([definition] + bodies).contains { text in
             let names: [String] = text.tokens.compactMap { text.name($0) }
             return names.contains("collate") || !columns.nondeterministic.isDisjoint(with: names)
-                || text.mayOrderText(plain: columns.plain)
+                || text.mayOrderText(plain: plain)
         }
     }
 

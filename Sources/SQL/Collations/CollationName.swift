@@ -12,6 +12,8 @@ package enum CollationName {
     static let lostType: String = "!"
     /// In a COLLATE clause: all inside has the default of the database's own tables.
     static let ofTables: String = "tables"
+    /// In a COLLATE clause: the database's own.
+    static let ofDatabase: String = "default"
     /// In a COLLATE clause, it tells these collations from the engine's own.
     static let clausePrefix: String = "lbx:"
     /// A longer name would be cut in a COLLATE clause.
@@ -40,10 +42,10 @@ package enum CollationName {
         return locale.wholeMatch(of: #/[A-Za-z0-9_@=;-]+/#) != nil && name.utf8.count <= lengthMax ? name : nil
     }
 
-    /// Whether SQL has a rewritten COLLATE clause, other than one for the order of bytes.
+    /// Whether SQL has a rewritten COLLATE clause, other than one for the order of bytes or the default.
     package static func isLocaleNamed(in sql: String) -> Bool {
         sql.split(separator: "\"" + clausePrefix, omittingEmptySubsequences: false).dropFirst().contains {
-            !$0.hasPrefix(bytes + "\"")
+            !$0.hasPrefix(bytes + "\"") && !$0.hasPrefix(ofDatabase + "\"")
         }
     }
 

@@ -62,6 +62,20 @@ package struct DatabaseCollations: Sendable, Equatable {
             && text.tokens.contains { text.name($0).map(specialColumns.contains) == true || text.isWord($0, "natural") }
     }
 
+    /// A query in the body of a source's function, so written that it has the source's default although it reads only
+    /// variables. nil where that makes no difference. A variable that is text stands there as a string.
+    package func withSourceDefault(_ text: SQLText) -> String? {
+        guard standard != CollationName.bytes, text.tokens.contains(where: \.isString), text.mayOrderText(plain: [])
+        else { return nil }
+        let read: [String] = text.tokens.indices.dropFirst().filter { place in
+            let before: Token = text.tokens[place - 1]
+            return before.kind == .dot || text.isWord(before, "from") || text.isWord(before, "join")
+        }.compactMap { text.name(text.tokens[$0]) }
+        if !read.isEmpty, relations.keys.contains(where: { read.contains($0.name) }) { return nil }
+        let query: String = text.string(0..<(text.tokens.last { $0.kind != .semicolon && $0.kind != .end }?.end ?? 0))
+        return "SELECT * FROM (\(query)) AS lbx_query WHERE '' COLLATE \"default\" = ''"
+    }
+
     /// A statement whose COLLATE clauses name these collations as the engine does, also inside a function's body. nil
     /// if it has no such clause. A clause of a column's or an index's definition stays, as in a stream.
     package func rewritten(_ text: SQLText) -> String? {
@@ -105,7 +119,8 @@ package struct DatabaseCollations: Sendable, Equatable {
         let found: Set<String> = Set(
             named.filter { $0.key.name == name && $0.key.schema == schema ?? $0.key.schema }.values)
         if !found.isEmpty { return found.count == 1 ? found.first : nil }
-        return schema == nil || schema == "pg_catalog" ? CollationName.ofClause(name) : nil
+        guard schema == nil || schema == "pg_catalog" else { return nil }
+        return name == CollationName.ofDatabase ? name : CollationName.ofClause(name)
     }
 }
 

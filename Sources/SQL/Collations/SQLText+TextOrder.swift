@@ -6,6 +6,8 @@ extension SQLText {
     private static let comparisons: Set<String> = ["<", "<=", ">", ">=", "between"]
     private static let extremes: Set<String> = ["min", "max", "least", "greatest"]
     private static let clockWords: Set<String> = ["now", "current_date", "current_timestamp", "localtimestamp"]
+    /// Operators whose result may be text although an operand is not.
+    private static let textOperators: Set<String> = ["||", "->", "->>", "#>", "#>>"]
     private static let directions: Set<String> = ["asc", "desc", "nulls", "first", "last"]
 
     /// `plain` are the names that stand only for values without a collation.
@@ -13,7 +15,7 @@ extension SQLText {
         tokens.indices.contains { place in
             let word: String = tokens[place].kind == .symbol ? string(tokens[place]) : name(tokens[place]) ?? ""
             if Self.comparisons.contains(word) {
-                let isJoined: Bool = string(token(at: place - 2)) == "||"
+                let isJoined: Bool = Self.textOperators.contains(string(token(at: place - 2)))
                 return (isJoined || !isPlain(at: place - 1, plain)) && !beginsPlainOperand(at: place + 1, plain)
             }
             if Self.extremes.contains(word), token(at: place + 1).kind == .leftParen {
@@ -55,6 +57,6 @@ extension SQLText {
         let next: Token = token(at: last + 1)
         let isCall: Bool = next.kind == .leftParen && !isWord(token(at: last), "now")
         return isPlain(at: last, plain) && !isCall && next.kind != .cast
-            && !["||", "->>", "#>>"].contains(string(next))
+            && !Self.textOperators.contains(string(next))
     }
 }

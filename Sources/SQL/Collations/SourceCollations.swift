@@ -60,14 +60,15 @@ extension SourceCollations {
               CASE collprovider WHEN 'd' THEN coalesce(d ->> 'datlocprovider', 'c') ELSE collprovider::text END,
               CASE collprovider WHEN 'd' THEN coalesce(d ->> 'datlocale', d ->> 'daticulocale', d ->> 'datcollate')
                 ELSE coalesce(j ->> 'colllocale', j ->> 'colliculocale', j ->> 'collcollate') END,
-              collisdeterministic, current_setting('server_encoding')
+              collisdeterministic, current_setting('server_encoding'),
+              CASE collprovider WHEN 'd' THEN d ->> 'daticurules' ELSE j ->> 'collicurules' END <> ''
             FROM pg_collation c JOIN pg_namespace n ON n.oid = collnamespace, to_jsonb(c) j,
               (SELECT to_jsonb(d) FROM pg_database d WHERE datname = current_database()) database(d)
             WHERE c.oid = 100 OR c.oid >= 16384 AND nspname <> 'pg_catalog'
               OR c.oid IN (SELECT attcollation FROM pg_attribute WHERE attrelid >= 16384
                 UNION SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass AND objid >= 16384)
             ORDER BY 1
-            """, 7)
+            """, 8)
         for row in rows {
             let isBytes: Bool = row[3] == "b" || row[3] == "c" && ["C", "POSIX"].contains(row[4].prefix { $0 != "." })
             var found = Collation(
@@ -78,6 +79,9 @@ extension SourceCollations {
                 (found.order, found.obstacle) = (known.order, known.obstacle)
             } else if !isBytes, row[6] != "UTF8" {
                 found.obstacle = "the source's encoding is not UTF8."
+            } else if row[7] == "t" {
+                // The sample need not have the letters that they move.
+                found.obstacle = "it has ICU rules of its own."
             } else if !isBytes {
                 try Self.readOrder(of: &found, query)
             }

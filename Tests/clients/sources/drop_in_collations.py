@@ -33,6 +33,9 @@ SCHEMA = """
     CREATE VIEW by_own AS SELECT max(name COLLATE natural_order), min(name COLLATE "C") FROM firms;
     CREATE VIEW by_array AS SELECT id FROM firms ORDER BY ARRAY[name], id LIMIT 5;
     CREATE FUNCTION first_code() RETURNS text STABLE LANGUAGE sql AS 'SELECT min(name COLLATE "C") FROM firms';
+    CREATE FUNCTION is_early(w text) RETURNS boolean LANGUAGE plpgsql AS 'BEGIN RETURN w < ''F''; END';
+    CREATE FUNCTION first_of(words text[]) RETURNS text LANGUAGE plpgsql
+        AS 'DECLARE w text; BEGIN FOR w IN SELECT unnest(words) ORDER BY 1 LOOP RETURN w; END LOOP; END';
     CREATE PUBLICATION leibrix FOR ALL TABLES"""
 KEYS = ["name", "code", "title", "short", "login", "doc ->> 'w'", "lower(name)", "name || code", "state", "state::text",
         "amount", 'name COLLATE "C"', "name COLLATE natural_order", "CASE WHEN id > 300 THEN 'b' ELSE 'C' END",
@@ -84,6 +87,21 @@ QUERIES = [sql.format(key) for key in KEYS for sql in (
     "SELECT count(*) OVER (PARTITION BY email), rank() OVER (ORDER BY email) FROM mailed ORDER BY id",
     "SELECT (SELECT count(*) FROM mailed WHERE email = m.email) FROM mailed m GROUP BY email ORDER BY 1",
     "TABLE senders ORDER BY 1", "TABLE ranked ORDER BY id", "TABLE by_own", "TABLE by_array ORDER BY 1", "SELECT first_code()",
+    "SELECT is_early(name), first_of(ARRAY['M', name]) FROM firms WHERE id < 9 ORDER BY id",
+    "SELECT count(*) FROM firms WHERE 'F' > ANY (ARRAY[name]) AND 'F' < ALL (ARRAY[code])",
+    "SELECT width_bucket(name, ARRAY['a', 'F', 'n']), greatest(login, 'F')::text FROM firms WHERE id < 20 ORDER BY id",
+    "SELECT percentile_disc(ARRAY[0.3, 0.6]) WITHIN GROUP (ORDER BY name) FROM firms",
+    'SELECT max(code COLLATE "default") FROM firms',
+    """SELECT count(*) FROM (SELECT name COLLATE "C" AS w FROM firms) t WHERE w < 'F' COLLATE natural_order""",
+    "SELECT w FROM firms, LATERAL (VALUES (code), ('M')) t(w) WHERE id < 20 ORDER BY w",
+    "SELECT id FROM (SELECT amount, left(name, 1), code, id FROM firms) t ORDER BY t LIMIT 60",
+    "SELECT id FROM firms ORDER BY ARRAY[ARRAY[name]], id LIMIT 40",
+    "SELECT count(*) FROM (SELECT (name, id) AS r FROM firms) t WHERE r < ROW('F'::text, 1)",
+    """WITH RECURSIVE t(n, w) AS (SELECT id, name FROM firms WHERE id < 9 UNION ALL
+        SELECT id, name FROM t JOIN firms ON id = n + 8 AND id < 30) SEARCH DEPTH FIRST BY w SET path
+        SELECT n FROM t ORDER BY path""",
+    "SELECT count(DISTINCT (email, 1)), count(*) FILTER (WHERE (email, 1) IS DISTINCT FROM ('ANA@X', 1)) FROM mailed",
+    "SELECT count(*) FROM (SELECT (email, 1) AS r FROM mailed) t GROUP BY r ORDER BY 1",
 ]
 
 
@@ -120,6 +138,28 @@ def move(cluster, database, locale, *flags):
             same(server, "SELECT id FROM mailed WHERE email = %s ORDER BY id", parameters=["Ana@X"])
 
         @checked
+        def generic_plans():
+            """a generic plan sorts, ranks and compares by the collation, for any values"""
+            runs = "SELECT sum(value) FROM leibrix.metrics WHERE name = 'leibrix_generic_plan_runs_total'"
+            near = "FROM sales s JOIN firms f ON f.id = s.firm WHERE s.firm = %(n)s"
+            key = "substr(s.name || 'aBé', 1 + s.id %% 7)"
+            if flags:
+                server.execute("CREATE INDEX by_firm ON sales (firm)")
+            with server.connect() as here:
+                here.execute("SET use_result_cache = off")
+                for sql in (f"SELECT s.id, rank() OVER (PARTITION BY shop ORDER BY {key} DESC) {near} AND title > %(w)s"
+                            f" ORDER BY {key}, 1",
+                            f"SELECT min({key}), count(*) FILTER (WHERE email <= %(w)s) {near}"):
+                    before = rows(server, runs)[0][0]
+                    for number in range(1, 300):
+                        values = {"n": number, "w": "aDéN_9"[number % 6]}
+                        equal(here.execute(sql, values).fetchall(), source.execute(sql, values).fetchall())
+                        if rows(server, runs)[0][0] > before + 6:
+                            break
+                    else:
+                        raise AssertionError(f"no generic plan: {sql}")
+
+        @checked
         def arrays():
             """a search in an array follows a nondeterministic collation, or is refused"""
             for sql in "email = ANY ('{ANA@X}')", "ARRAY[email] @> ARRAY['ANA@X']", "email = ANY (ARRAY[lower('BO@X')])":
@@ -134,8 +174,10 @@ def move(cluster, database, locale, *flags):
             copies = {name for (name,) in rows(server, "SELECT dataset FROM leibrix.datasets")}
             equal(copies - {"firms", "sales", "mailed"}, {"by_array"})
             for sql in ("SELECT email FROM mailed UNION SELECT 'a'", "SELECT array_agg(DISTINCT email) FROM mailed",
-                        "SELECT count(*) FROM mailed GROUP BY ROLLUP (email)"):
+                        "SELECT count(*) FROM mailed GROUP BY ROLLUP (email)",
+                        "WITH RECURSIVE t AS (SELECT email FROM mailed UNION TABLE t) TABLE t"):
                 refused(server, sql, "0A000", "nondeterministic")
+            refused(server, "SELECT max(ARRAY[ARRAY[name]]) FROM firms", "0A000", "ORDER BY")
             refused(server, "SELECT id FROM firms a WHERE name > ALL (SELECT name FROM firms WHERE id < a.id)", "0A000")
             refused(server, "SELECT lbx_collation_key('a', 'libc:xx_XX.UTF-8')", "42704", "locales-all")
             with server.connect("bi") as other:

@@ -1,23 +1,31 @@
 """`up --drop-in` shows no row that its source would not: under collations, beside namesakes, or by users' tables."""
+import os
 import subprocess
 import sys
+from unittest.mock import patch
 
 from check import checked, done, equal
 from imports import Up, count, refused, rows
 from lakes import psycopg
-from source_servers import eventually, postgres
+from own_server import Server
+from source_servers import eventually, locale_folder, postgres
 
 PROGRAM, FOLDER = sys.argv[1:3]
 CLOSED = {
     "by_pattern": "town COLLATE \"en-x-icu\" ILIKE 'é%'",
     "by_argument": "is_late(town)",
     "by_body": "id = last_town()",
+    "by_parameter": "is_behind(town)",
+    "by_element": "is_far(town)",
+    "by_missing": "town COLLATE rare >= 'N'",
 }
 OPEN = {
     "by_order": "town >= 'N'",
     "by_case": "label <> 'secret'",
     "by_maximum": "town = (SELECT max(town) FROM towns)",
     "by_clause": "town COLLATE \"sv-x-icu\" < 'Ä'",
+    "by_any": "label <> ANY (ARRAY['secret' || left(town, 0)])",
+    "by_default": "label COLLATE \"default\" = 'secret'",
     "by_equality": "town = 'Turku'",
     "by_bytes": "town COLLATE \"C\" >= 'N'",
     "by_ascii": "lower(town COLLATE \"C\") = 'Évora'",
@@ -30,13 +38,17 @@ SCHEMA = """
     INSERT INTO towns VALUES (1, 'Bergen', 'open', '2000-01-01'), (2, 'Évora', 'Secret', '2999-01-01'),
         (3, 'Turku', 'open', '2000-01-01');
     CREATE FUNCTION is_late(text) RETURNS boolean IMMUTABLE LANGUAGE sql AS $$SELECT $1 >= 'N'$$;
+    CREATE FUNCTION is_behind(until text) RETURNS boolean IMMUTABLE LANGUAGE plpgsql
+        AS $$BEGIN RETURN until >= 'N'; END$$;
+    CREATE FUNCTION is_far(text) RETURNS boolean LANGUAGE sql AS $$SELECT jsonb_build_array($1) ->> 0 >= 'N'$$;
+    CREATE COLLATION rare (locale = 'xx_XX.UTF-8');
     CREATE FUNCTION last_town() RETURNS int STABLE LANGUAGE sql AS 'SELECT id FROM towns ORDER BY town DESC LIMIT 1';
     CREATE FUNCTION current_town() RETURNS int STABLE LANGUAGE sql
         AS 'SELECT t.id FROM towns t WHERE t.until > now() ORDER BY id LIMIT 1';
     CREATE TABLE "Orders" AS SELECT 1 AS id; CREATE TABLE orders AS SELECT 2 AS id;
     CREATE TABLE "Parcels" AS SELECT 3 AS id"""
 
-with postgres() as (cluster, _):
+with locale_folder("xx_XX.UTF-8", "en_US.utf8") as rare, postgres(variables={"LOCPATH": rare}) as (cluster, _):
     cluster.execute("CREATE USER bi BYPASSRLS; CREATE USER desk; CREATE USER builder")
     cluster.execute("CREATE DATABASE shop TEMPLATE template0 LOCALE 'en_US.UTF-8'")
     against = f"postgresql://bi:p@127.0.0.1:{cluster.info.port}/shop"
@@ -68,6 +80,14 @@ with postgres() as (cluster, _):
                     equal((table, rows(desk, sql)), (table, rows(there, sql)))
 
         @checked
+        def own_policy():
+            """a policy on the server's own table filters alike, whatever else the statement reads"""
+            server.execute("""CREATE TABLE memos AS SELECT '{"w": "a"}'::jsonb AS doc; GRANT SELECT ON memos TO desk;
+                ALTER TABLE memos ENABLE ROW LEVEL SECURITY;
+                CREATE POLICY own ON memos FOR SELECT USING (doc ->> 'w' < 'B')""")
+            equal([count(desk, "memos"), count(desk, "memos, towns")], [0, 0])
+
+        @checked
         def creation():
             """only those create objects who may at the source"""
             for user in bi, desk:
@@ -85,5 +105,16 @@ with postgres() as (cluster, _):
             source.execute("CREATE TABLE parcels AS SELECT 4 AS id")
             for user in bi, desk:
                 eventually(lambda user=user: refused(user, "TABLE parcels", "42501"), AssertionError)
+
+    with (locale_folder("en_US.UTF-8", "C.utf8") as other, patch.dict(os.environ, LOCPATH=other),
+          Server(PROGRAM, FOLDER) as server):
+
+        @checked
+        def other_library():
+            """after a start with a locale that orders otherwise, the policies that depend on it show nothing"""
+            desk = server.connect("desk")
+            for table in "by_order", "by_maximum":
+                refused(desk, f"TABLE {table}", "42501", "collation")
+            equal([count(desk, table) for table in ("by_equality", "by_case")], [1, 2])
 
 done()

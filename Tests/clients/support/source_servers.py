@@ -32,7 +32,16 @@ LOCALES = {
 
 
 @contextlib.contextmanager
-def postgres(*settings):
+def locale_folder(name, installed):
+    """A value for LOCPATH, with which a process finds an installed locale under another name."""
+    with tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o755)
+        os.symlink(f"/usr/lib/locale/{installed}", f"{folder}/{name}")
+        yield folder
+
+
+@contextlib.contextmanager
+def postgres(*settings, variables=None):
     """Gives a connection in UTC, and the options of a catalog for the server. Settings are NAME=VALUE."""
     programs, port = "/usr/lib/postgresql/15/bin", free_port()
     with tempfile.TemporaryDirectory() as folder:
@@ -44,6 +53,7 @@ def postgres(*settings):
         subprocess.run([*user, f"{programs}/initdb", "-D", f"{folder}/data", *options], check=True, **QUIET)
         options = ["-p", str(port), "-h", "127.0.0.1", "-k", folder, "-F", "-c", "jit=off", "-c", "TimeZone=UTC"]
         options += [f"--{setting}" for setting in settings]
+        user += ["env", *(f"{name}={value}" for name, value in (variables or {}).items())]
         with running([*user, f"{programs}/postgres", "-D", f"{folder}/data", *options], signal.SIGINT):
             uri = f"postgresql://admin@127.0.0.1:{port}/postgres"
             connection = eventually(lambda: psycopg.connect(uri, autocommit=True), psycopg.OperationalError)

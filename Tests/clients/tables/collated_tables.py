@@ -27,6 +27,8 @@ QUERIES = [sql.format(key) for key in ("name", "code", "title", 'title COLLATE "
     "SELECT w FROM unnest(ARRAY['a', 'B', 'ö', 'z']) w ORDER BY w COLLATE \"de-x-icu\"",
     "SELECT id FROM firms WHERE name ~<~ 'b' OR title ~>=~ 'z' ORDER BY id",
     "SELECT w FROM (VALUES ('a'), ('B')) t(w) ORDER BY 1",
+    """SELECT w FROM (VALUES ('a' COLLATE "de-x-icu"), ('B')) t(w) ORDER BY 1""",
+    "SELECT id FROM firms WHERE 'F' > ANY (tags) ORDER BY id", """SELECT max(title COLLATE "default") FROM firms""",
 ]
 
 

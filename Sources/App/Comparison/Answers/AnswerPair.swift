@@ -69,7 +69,7 @@ struct AnswerPair {
         }
         return Finding(
             .reordered, (hasSameKeys ? "rows tie, or " : "") + "its ORDER BY sorts them differently",
-            cure: "Leibrix sorts text by its bytes, as COLLATE \"C\" does.")
+            cure: "Leibrix sorts text by its bytes, unless --drop-in or keep_collations has imported the collations.")
     }
 
     /// A LIMIT may take any of the rows that tie, but each must be a row that PostgreSQL could have taken.

@@ -15,18 +15,27 @@ namespace lbx {
 // text.
 struct Collation {
 	// TABLE is the order of bytes of a relation that has no collations. It yields to a column that names one.
-	enum Strength { DEFAULT, TABLE, COLUMN, CLAUSE };
+	// INNER_CLAUSE is a clause in a subquery or a view, which yields to one in the query around it.
+	enum Strength { DEFAULT, TABLE, COLUMN, INNER_CLAUSE, CLAUSE };
 	static constexpr std::string_view BY_BYTES = "C";
 
 	Strength strength = DEFAULT;
 	// Empty for the default.
 	string name;
+	// Of a row, or of the rows in an array. Empty if each field has this one.
+	std::vector<Collation> fields = {};
 
 	void Merge(const Collation &other) {
 		if (other.strength > strength) {
-			*this = other;
+			strength = other.strength;
+			name = other.name;
+		}
+		fields.resize(std::max(fields.size(), other.fields.size()));
+		for (size_t i = 0; i < other.fields.size(); i++) {
+			fields[i].Merge(other.fields[i]);
 		}
 	}
+	Collation Field(size_t place) const { return place < fields.size() ? fields[place] : Collation{strength, name}; }
 	bool IsLostType() const { return name.rfind('!', 0) == 0; }
 	// Whether it may order otherwise than the source's.
 	bool IsUnverified() const { return name.rfind('?', 0) == 0; }

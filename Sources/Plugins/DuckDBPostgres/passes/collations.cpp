@@ -25,6 +25,8 @@
 
 #include "duckdb/common/type_visitor.hpp"
 #include "duckdb/function/aggregate/distributive_function_utils.hpp"
+#include "duckdb/function/lambda_functions.hpp"
+#include "duckdb/function/scalar/struct_utils.hpp"
 #include "duckdb/planner/column_binding_map.hpp"
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/expression_iterator.hpp"
@@ -43,12 +45,26 @@ constexpr const char *OF_TABLES = "tables";
 // The same around a comparison that ignores collations, such as ~<~.
 constexpr const char *OF_BYTES = "bytes";
 
+// The name in COLLATE "default". It gives a statement the source's default, whatever that reads.
+constexpr const char *OF_DATABASE = "default";
+
 // What keys are made for. CHOICE is an order whose winner is read back.
 enum class KeyUse { ORDER, CHOICE, EQUALITY };
 
 const ScanBindData *ScanOf(LogicalOperator &op) {
 	bool is_scan = op.type == LogicalOperatorType::LOGICAL_GET && op.Cast<LogicalGet>().function.name == "lbx_scan";
 	return is_scan ? &op.Cast<LogicalGet>().bind_data->Cast<ScanBindData>() : nullptr;
+}
+
+// A call's lambda is not among its children. x < ANY (array) has one.
+Bound *LambdaBodyOf(Expression &expression) {
+	if (expression.GetExpressionClass() != ExpressionClass::BOUND_FUNCTION) {
+		return nullptr;
+	}
+	auto &call = expression.Cast<BoundFunctionExpression>();
+	bool has_lambda = call.function.HasBindLambdaCallback() && call.bind_info;
+	auto body = has_lambda ? &call.bind_info->Cast<ListLambdaBindData>().lambda_expr : nullptr;
+	return body && *body ? body : nullptr;
 }
 
 struct CollationSurvey {
@@ -67,14 +83,22 @@ struct CollationSurvey {
 		for (auto &child : op.children) {
 			Visit(*child);
 		}
-		LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *root) {
-			ExpressionIterator::EnumerateExpression(*root, [&](Expression &part) {
-				has_others |= IsCallOf(part, COLLATE_MARKER);
-				requires_bytes |= IsCallOf(part, BYTE_ORDER_MARKER);
-				if (part.GetExpressionClass() == ExpressionClass::BOUND_SUBQUERY) {
-					Visit(*part.Cast<BoundSubqueryExpression>().subquery.plan);
-				}
-			});
+		LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *root) { Visit(*root); });
+	}
+
+	void Visit(Bound &root) {
+		ExpressionIterator::EnumerateExpression(root, [&](Expression &part) {
+			if (IsCallOf(part, COLLATE_MARKER)) {
+				has_others = true;
+				has_default |= !database.IsEmpty() &&
+				               KnownText(context, *part.Cast<BoundFunctionExpression>().children[1]) == OF_DATABASE;
+			}
+			requires_bytes |= IsCallOf(part, BYTE_ORDER_MARKER);
+			if (part.GetExpressionClass() == ExpressionClass::BOUND_SUBQUERY) {
+				Visit(*part.Cast<BoundSubqueryExpression>().subquery.plan);
+			} else if (auto body = LambdaBodyOf(part)) {
+				Visit(*body);
+			}
 		});
 	}
 };
@@ -93,6 +117,11 @@ bool HoldsText(const LogicalType &type) {
 bool IsTextArray(const LogicalType &type) {
 	return type.id() == LogicalTypeId::LIST && !type.HasAlias() &&
 	       ListType::GetChildType(type).id() == LogicalTypeId::VARCHAR && !ListType::GetChildType(type).HasAlias();
+}
+
+// Rows, and arrays of rows or of arrays.
+bool IsNestedText(const LogicalType &type) {
+	return type.IsNested() && !IsTextArray(type) && CountPlainTexts(type) > 0;
 }
 
 LogicalType KeyTypeOf(const LogicalType &type) {
@@ -121,10 +150,7 @@ bool IsPlainText(const Expression &value) {
 	if (IsTextArray(type)) {
 		return !IsCallOf(value, OPEN_KEY);
 	}
-	if (type.id() != LogicalTypeId::VARCHAR || type.HasAlias() || IsCallOf(value, OPEN_KEY)) {
-		return false;
-	}
-	if (auto own = StringType::GetCollation(type); !own.empty() && own != CHAR_COLLATION) {
+	if (!IsPlainTextType(type) || IsCallOf(value, OPEN_KEY)) {
 		return false;
 	}
 	if (value.GetExpressionClass() == ExpressionClass::BOUND_FUNCTION) {
@@ -145,7 +171,15 @@ public:
 	void Visit(LogicalOperator &op) {
 		// A policy's subqueries are joined below its filter.
 		const bool was_in_policy = std::exchange(is_in_policy, is_in_policy || IsPolicyFilter(op));
+		const auto outer = standard;
+		// What else the statement reads must not decide by which order a policy filters.
+		if (is_in_policy && !was_in_policy) {
+			CollationSurvey survey{context, database};
+			survey.Visit(op);
+			standard.name = survey.has_default ? database.Default() : Collation::BY_BYTES;
+		}
 		VisitOperator(op);
+		standard = outer;
 		is_in_policy = was_in_policy;
 	}
 
@@ -168,7 +202,9 @@ private:
 			return;
 		}
 		case LogicalOperatorType::LOGICAL_PROJECTION:
-			return Define(op.Cast<LogicalProjection>().table_index, op.expressions);
+			return VisitProjection(op.Cast<LogicalProjection>());
+		case LogicalOperatorType::LOGICAL_EXPRESSION_GET:
+			return VisitValues(op.Cast<LogicalExpressionGet>());
 		case LogicalOperatorType::LOGICAL_UNNEST:
 			return Define(op.Cast<LogicalUnnest>().unnest_index, op.expressions);
 		case LogicalOperatorType::LOGICAL_WINDOW:
@@ -205,6 +241,13 @@ private:
 			if (distinct.order_by) {
 				Order(distinct.order_by->orders);
 			}
+		} else if (op.type == LogicalOperatorType::LOGICAL_RECURSIVE_CTE) {
+			auto &recursion = op.Cast<LogicalRecursiveCTE>();
+			if (!recursion.union_all) {
+				for (auto &column : tables[recursion.table_index]) {
+					RefuseNondeterministic(column, "a set operation other than UNION ALL");
+				}
+			}
 		} else if (is_dependent) {
 			auto &join = op.Cast<LogicalDependentJoin>();
 			if (join.subquery_type == SubqueryType::ANY) {
@@ -220,16 +263,40 @@ private:
 		}
 	}
 
+	void VisitProjection(LogicalProjection &op) {
+		Define(op.table_index, op.expressions);
+		for (auto &column : tables[op.table_index]) {
+			column.strength = std::min(column.strength, Collation::INNER_CLAUSE);
+		}
+	}
+
+	void VisitValues(LogicalExpressionGet &op) {
+		vector<Collation> columns(op.expr_types.size());
+		for (auto &row : op.expressions) {
+			for (idx_t i = 0; i < row.size(); i++) {
+				Visit(row[i]);
+				columns[i].Merge(Of(*row[i]));
+			}
+		}
+		tables[op.table_index] = std::move(columns);
+	}
+
 	void VisitAggregate(LogicalAggregate &op) {
 		Define(op.group_index, op.groups);
 		Define(op.aggregate_index, op.expressions);
 		for (idx_t i = 0; i < op.groups.size(); i++) {
 			auto &group = op.groups[i];
-			if (!Deciding({&group}).IsNondeterministic()) {
+			auto collation = Deciding({&group});
+			if (IsNestedText(group->return_type)) {
+				for (auto &inner : InnerCollations({&group})) {
+					collation = inner.IsNondeterministic() ? inner : collation;
+				}
+			}
+			if (!collation.IsNondeterministic()) {
 				continue;
 			}
 			if (op.grouping_sets.size() > 1 || !op.grouping_functions.empty()) {
-				RefuseNondeterministic(Deciding({&group}), "a grouping set");
+				RefuseNondeterministic(collation, "a grouping set");
 			}
 			auto text = group->Copy();
 			auto first = FirstFunctionGetter::GetFunction(text->return_type);
@@ -302,12 +369,6 @@ private:
 			auto type = expression->return_type;
 			Visit(expression);
 			columns.push_back(Of(*expression));
-			if (IsCallOf(*expression, "row")) {
-				auto &fields = row_fields[ColumnBinding(table, columns.size() - 1)];
-				for (auto &field : expression->Cast<BoundFunctionExpression>().children) {
-					fields.push_back(Of(*field));
-				}
-			}
 			if (expression->return_type != type && expression->return_type == KeyTypeOf(type)) {
 				keyed.emplace(table, columns.size() - 1);
 			}
@@ -353,6 +414,9 @@ private:
 			collation = is_in_scope ? Collation() : Of(expression->Cast<BoundColumnRefExpression>().binding);
 			ReadTextOfKey(expression);
 			break;
+		case ExpressionClass::BOUND_REF:
+			collation = of_lambda;
+			break;
 		case ExpressionClass::BOUND_COMPARISON:
 			Compare(expression->Cast<BoundComparisonExpression>());
 			break;
@@ -397,6 +461,9 @@ private:
 			break;
 		default:
 			break;
+		}
+		if (!TypeVisitor::Contains(expression->return_type, LogicalTypeId::STRUCT)) {
+			collation.fields.clear();
 		}
 		derived[expression.get()] = holds_text ? collation : Collation();
 	}
@@ -450,7 +517,7 @@ private:
 		auto &call = expression->Cast<BoundFunctionExpression>();
 		if (call.function.name == COLLATE_MARKER) {
 			if (auto name = KnownText(context, *call.children[1]).value_or(""); !name.empty()) {
-				collation = {Collation::CLAUSE, name};
+				collation = {Collation::CLAUSE, name == OF_DATABASE ? standard.name : name};
 			} else if (collation.IsLostType()) {
 				collation = {};
 			}
@@ -458,7 +525,9 @@ private:
 			value->SetAlias(call.GetAlias());
 			expression = std::move(value);
 		} else if (call.function.name == "greatest" || call.function.name == "least") {
-			if (UseKeysOf(Places(call.children), KeyUse::CHOICE)) {
+			if (call.return_type.GetAlias() == "citext") {
+				ChooseCitext(expression);
+			} else if (UseKeysOf(Places(call.children), KeyUse::CHOICE)) {
 				expression = TextOf(EngineCall(context, call.function.name, std::move(call.children)), *expression);
 			}
 		} else if (auto listed = LongListOf(call)) {
@@ -480,6 +549,44 @@ private:
 				RefuseNondeterministic(collation, "a search in an array");
 			}
 			CheckLostType(call.function.name, call.children, collation, call.return_type);
+			VisitNesting(call, collation);
+		}
+	}
+
+	// greatest(a, b) becomes the value of greatest((key(lower(a)), a), (key(lower(b)), b)).
+	void ChooseCitext(Bound &expression) {
+		auto &call = expression->Cast<BoundFunctionExpression>();
+		auto collation = Merged(call.children);
+		if (call.IsVolatile() || call.HasSubquery() ||
+		    !NeedsKeys(collation.strength == Collation::DEFAULT ? standard : collation, KeyUse::CHOICE)) {
+			return;
+		}
+		for (auto &value : call.children) {
+			value = OwnCall(context, "lbx_ranked_one", Arguments(CastTo(context, std::move(value), call.return_type)));
+			derived[value.get()] = collation;
+		}
+		UseNestedKeysOf(Places(call.children), KeyUse::ORDER);
+		auto pair = EngineCall(context, call.function.name, std::move(call.children));
+		auto chosen = OwnCall(context, "lbx_unranked", Arguments(std::move(pair)));
+		chosen->SetAlias(call.GetAlias());
+		expression = std::move(chosen);
+	}
+
+	// A call that makes a row, takes a field of one, or has a lambda.
+	void VisitNesting(BoundFunctionExpression &call, Collation &collation) {
+		auto &name = call.function.name;
+		if (name == "row" || name == "struct_pack") {
+			collation.fields.clear();
+			for (auto &field : call.children) {
+				collation.fields.push_back(Of(*field));
+			}
+		} else if ((name == "struct_extract" || name == "struct_extract_at") && call.bind_info) {
+			collation = Of(*call.children[0]).Field(call.bind_info->Cast<StructExtractBindData>().index);
+		} else if (auto body = LambdaBodyOf(call)) {
+			const auto outer = std::exchange(of_lambda, collation);
+			Visit(*body);
+			of_lambda = outer;
+			collation.Merge(Of(**body));
 		}
 	}
 
@@ -518,8 +625,12 @@ private:
 	void ChooseByKey(AggregateFunction &function, vector<Bound> &arguments, LogicalType &type) {
 		static const case_insensitive_set_t of_values = {"min", "max", "quantile_disc"};
 		static const case_insensitive_set_t of_others = {"arg_min", "arg_max", "min_by", "max_by"};
-		bool is_text = type.id() == LogicalTypeId::VARCHAR || (IsTextArray(type) && function.name != "quantile_disc");
-		bool gives_key = of_values.count(function.name) && arguments.size() == 1 && is_text;
+		bool is_of_value = of_values.count(function.name) && arguments.size() == 1;
+		if (is_of_value && (IsNestedText(arguments[0]->return_type) ||
+		                    (function.name == "quantile_disc" && IsTextArray(arguments[0]->return_type)))) {
+			return RefuseNestedChoice({&arguments[0]});
+		}
+		bool gives_key = is_of_value && (type.id() == LogicalTypeId::VARCHAR || IsTextArray(type));
 		idx_t place = gives_key ? 0 : 1;
 		// min and max of citext choose by the engine's sort key of the text in lower case (order.cpp).
 		if (of_others.count(function.name) && arguments.size() == 2 && IsCallOf(*arguments[1], "create_sort_key")) {
@@ -576,37 +687,8 @@ private:
 
 	void Order(vector<BoundOrderByNode> &orders) {
 		for (auto &order : orders) {
-			auto &key = order.expression;
-			SpellOutRow(key);
-			if (!IsCallOf(*key, "row")) {
-				UseKeysOf({&key});
-				continue;
-			}
-			bool is_changed = false;
-			auto &fields = key->Cast<BoundFunctionExpression>().children;
-			for (auto &field : fields) {
-				is_changed |= UseKeysOf({&field});
-			}
-			if (is_changed) {
-				key = EngineCall(context, "row", std::move(fields));
-			}
+			UseKeysOf({&order.expression});
 		}
-	}
-
-	// A sort key is computed by the projection below. Where that makes a row, each field has its own collation.
-	void SpellOutRow(Bound &key) {
-		bool is_column = key->GetExpressionClass() == ExpressionClass::BOUND_COLUMN_REF;
-		auto found = is_column ? row_fields.find(key->Cast<BoundColumnRefExpression>().binding) : row_fields.end();
-		if (found == row_fields.end() || !HoldsText(key->return_type)) {
-			return;
-		}
-		vector<Bound> fields;
-		for (auto &collation : found->second) {
-			Bound place = make_uniq<BoundConstantExpression>(Value::BIGINT(int64_t(fields.size() + 1)));
-			fields.push_back(EngineCall(context, "struct_extract_at", Arguments(key->Copy(), std::move(place))));
-			derived[fields.back().get()] = collation;
-		}
-		key = EngineCall(context, "row", std::move(fields));
 	}
 
 	void Equate(vector<Bound> &values) {
@@ -656,10 +738,18 @@ private:
 
 	// Returns whether the values were replaced by their keys.
 	bool UseKeysOf(const vector<Bound *> &values, KeyUse use = KeyUse::ORDER) {
+		if (IsNestedText((*values[0])->return_type)) {
+			if (use == KeyUse::CHOICE) {
+				RefuseNestedChoice(values);
+				return false;
+			}
+			return UseNestedKeysOf(values, use);
+		}
 		auto collation = Deciding(values);
 		if (!NeedsKeys(collation, use)) {
 			return false;
 		}
+		const auto name = WithKeyDigest(collation.Locale());
 		for (auto value : values) {
 			auto function = collation.IsNondeterministic() && use != KeyUse::CHOICE ? COLLATION_CLASS : COLLATION_KEY;
 			if (IsCallOf(**value, "lbx_jsonb_key")) {
@@ -669,10 +759,63 @@ private:
 				RefuseNondeterministic(collation, "a comparison of arrays");
 				function = COLLATION_KEYS;
 			}
-			*value = OwnCall(context, function, Arguments(std::move(*value), BoundText(collation.Locale())));
+			*value = OwnCall(context, function, Arguments(std::move(*value), BoundText(name)));
 			derived.erase(value->get());
 		}
 		return true;
+	}
+
+	// Of each text inside such values, in the order of their type.
+	vector<Collation> InnerCollations(const vector<Bound *> &values) const {
+		Collation merged;
+		for (auto value : values) {
+			merged.Merge(Of(**value));
+		}
+		vector<Collation> inner;
+		AddInnerCollations((*values[0])->return_type, merged, inner);
+		return inner;
+	}
+
+	void AddInnerCollations(const LogicalType &type, const Collation &collation, vector<Collation> &inner) const {
+		if (type.id() == LogicalTypeId::LIST) {
+			AddInnerCollations(ListType::GetChildType(type), collation, inner);
+		} else if (type.id() == LogicalTypeId::STRUCT) {
+			for (idx_t i = 0; i < StructType::GetChildCount(type); i++) {
+				AddInnerCollations(StructType::GetChildType(type, i), collation.Field(i), inner);
+			}
+		} else if (IsPlainTextType(type)) {
+			inner.push_back(collation.strength == Collation::DEFAULT ? standard : collation);
+		}
+	}
+
+	bool UseNestedKeysOf(const vector<Bound *> &values, KeyUse use) {
+		string names;
+		bool needs_keys = false;
+		for (auto &collation : InnerCollations(values)) {
+			if (NeedsKeys(collation, use)) {
+				needs_keys = true;
+				names += (collation.IsNondeterministic() ? "=" : "") + WithKeyDigest(collation.Locale());
+			} else {
+				names += Collation::BY_BYTES;
+			}
+			names += '\n';
+		}
+		for (auto value : needs_keys ? values : vector<Bound *>()) {
+			*value = OwnCall(context, NESTED_KEYS, Arguments(std::move(*value), BoundText(names)));
+			derived.erase(value->get());
+		}
+		return needs_keys;
+	}
+
+	// Such a key cannot be read back.
+	void RefuseNestedChoice(const vector<Bound *> &values) const {
+		for (auto &collation : InnerCollations(values)) {
+			if (NeedsKeys(collation, KeyUse::CHOICE)) {
+				Fail("LBX-0002", "0A000",
+				     "the least or greatest of rows or nested arrays cannot be chosen by a collation\n"
+				     "Write ORDER BY with LIMIT 1, or COLLATE \"C\".");
+			}
+		}
 	}
 
 	void RefuseNondeterministic(const Collation &collation, const string &subject) const {
@@ -710,8 +853,8 @@ private:
 	column_binding_set_t keyed;
 	// For each group key that became a class, the aggregate that has one of its texts.
 	column_binding_map_t<ColumnBinding> shown;
-	// The collations of the fields of each column that is made by row().
-	column_binding_map_t<vector<Collation>> row_fields;
+	// What a lambda's body reads has the collation of all its call's arguments.
+	Collation of_lambda;
 };
 
 } // namespace

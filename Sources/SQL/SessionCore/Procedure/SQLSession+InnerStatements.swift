@@ -1,4 +1,5 @@
 public import Base
+internal import Collations
 internal import Columnar
 internal import DuckDBKit
 internal import Platform
@@ -20,7 +21,10 @@ extension SQLSession {
     package func answer(to sql: String) async throws(LeibrixError) -> ProcedureAnswer {
         let planning: MemoryReservation = makeReservation()
         defer { withExtendedLifetime(planning) {} }
-        switch try server.parsed.parse(sql, reserving: planning).statement {
+        let parsed: ParsedQuery = try server.parsed.parse(sql, reserving: planning)
+        var sql: String = sql
+        switch parsed.statement {
+        case .query where nesting.isImported: sql = server.collations.current?.withSourceDefault(parsed.text) ?? sql
         case .query, .cursor: break
         case .transaction:
             throw LeibrixError(
@@ -33,7 +37,7 @@ extension SQLSession {
         default: nesting.callerView = nil
         }
         guard let view = nesting.callerView else { return try await allRows(of: sql) }
-        return try await view.scanning { () async throws(LeibrixError) in try await allRows(of: sql) }
+        return try await view.scanning { [sql] () async throws(LeibrixError) in try await allRows(of: sql) }
     }
 
     private func allRows(of sql: String) async throws(LeibrixError) -> ProcedureAnswer {

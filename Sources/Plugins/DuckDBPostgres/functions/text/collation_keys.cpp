@@ -7,6 +7,10 @@
 #include "../binding.hpp"
 #include "../rows.hpp"
 
+#include "Plugins/DuckDBScan/engine.hpp"
+
+#include "duckdb/common/types/hash.hpp"
+
 #include <clocale>
 #include <cstring>
 #include <dlfcn.h>
@@ -24,6 +28,11 @@ public:
 	virtual ~Collator() = default;
 	// With the zero byte at its end.
 	virtual string KeyOf(std::string_view text) const = 0;
+
+	string Digest() const {
+		const auto key = KeyOf("09 -_.,@ aAbBmMzZ éñøßłž αω бя א ع क あア 中 한 😀");
+		return StringUtil::Format("%x", int64_t(Hash(key.data(), key.size()) >> 32));
+	}
 };
 
 [[noreturn]] void FailCollation(const string &collation, const string &hint) {
@@ -144,6 +153,17 @@ std::shared_ptr<const Collator> OpenCollator(const string &collation) {
 	FailCollation(collation, "Name one of the source's collations.");
 }
 
+std::shared_ptr<const Collator> OpenAndCheck(const string &name) {
+	const auto mark = name.find('#');
+	auto collator = OpenCollator(name.substr(0, mark));
+	if (mark != string::npos && name.substr(mark + 1) != collator->Digest()) {
+		Fail("LBX-5004", "55000",
+		     "two workers make different keys for the collation " + name.substr(0, mark) +
+		         "\nGive all workers the same versions of the C library, its locales and ICU.");
+	}
+	return collator;
+}
+
 // Valid until this thread asks for another.
 const Collator &CollatorOf(std::string_view collation) {
 	constexpr size_t COLLATORS_MAX = 64;
@@ -158,7 +178,7 @@ const Collator &CollatorOf(std::string_view collation) {
 			if (opened.size() == COLLATORS_MAX) {
 				opened.clear();
 			}
-			found = opened.emplace(name, OpenCollator(name)).first;
+			found = opened.emplace(name, OpenAndCheck(name)).first;
 		}
 		last = *found;
 	}
@@ -200,7 +220,100 @@ ScalarFunction EachElement(const char *name, vector<LogicalType> arguments, cons
 	return ScalarFunction(name, std::move(arguments), LogicalType::LIST(element), run);
 }
 
+LogicalType NestedKeyType(const LogicalType &type) {
+	if (type.id() == LogicalTypeId::LIST) {
+		return LogicalType::LIST(NestedKeyType(ListType::GetChildType(type)));
+	}
+	if (type.id() != LogicalTypeId::STRUCT) {
+		return IsPlainTextType(type) ? LogicalType(LogicalType::BLOB) : type;
+	}
+	auto fields = StructType::GetChildTypes(type);
+	for (auto &field : fields) {
+		field.second = NestedKeyType(field.second);
+	}
+	return LogicalType::STRUCT(std::move(fields));
+}
+
+Value KeyOfField(const string &text, std::string_view collation) {
+	const bool is_class = collation.rfind('=', 0) == 0;
+	collation.remove_prefix(is_class);
+	if (collation == "C") {
+		return Value::BLOB_RAW(text);
+	}
+	return Value::BLOB_RAW(is_class ? CollationClass(text, collation) : CollationKey(text, collation));
+}
+
+// `collations` begins with that of the value's first text.
+Value NestedKey(const Value &value, const LogicalType &key_type, std::string_view collations) {
+	if (value.IsNull()) {
+		return Value(key_type);
+	}
+	vector<Value> keys;
+	if (key_type.id() == LogicalTypeId::LIST) {
+		for (auto &element : ListValue::GetChildren(value)) {
+			keys.push_back(NestedKey(element, ListType::GetChildType(key_type), collations));
+		}
+		return Value::LIST(ListType::GetChildType(key_type), std::move(keys));
+	}
+	if (key_type.id() != LogicalTypeId::STRUCT) {
+		auto collation = collations.substr(0, collations.find('\n'));
+		return IsPlainTextType(value.type()) ? KeyOfField(StringValue::Get(value), collation) : value;
+	}
+	for (auto &field : StructValue::GetChildren(value)) {
+		auto &type = StructType::GetChildType(value.type(), keys.size());
+		keys.push_back(NestedKey(field, StructType::GetChildType(key_type, keys.size()), collations));
+		for (auto texts = CountPlainTexts(type); texts > 0; texts--) {
+			collations.remove_prefix(collations.find('\n') + 1);
+		}
+	}
+	return Value::STRUCT(key_type, std::move(keys));
+}
+
+ScalarFunction NestedKeys() {
+	auto run = [](DataChunk &input, ExpressionState &state, Vector &result) {
+		auto of_row = [&](const Row &row) {
+			return NestedKey(input.GetValue(0, row.row), result.GetType(), row.Text(1));
+		};
+		RunRows(input, result, of_row, false, &state);
+	};
+	auto bind = [](ClientContext &, ScalarFunction &function, vector<Bound> &arguments) -> unique_ptr<FunctionData> {
+		function.arguments[0] = arguments[0]->return_type;
+		function.SetReturnType(NestedKeyType(arguments[0]->return_type));
+		return nullptr;
+	};
+	ScalarFunction function(NESTED_KEYS, {LogicalType::ANY, TEXT}, LogicalType::ANY, run, bind);
+	// The key of a constant NULL needs its type too.
+	function.SetNullHandling(FunctionNullHandling::SPECIAL_HANDLING);
+	return ReboundInStages(function);
+}
+
 } // namespace
+
+bool IsPlainTextType(const LogicalType &type) {
+	if (type.id() != LogicalTypeId::VARCHAR || type.HasAlias()) {
+		return false;
+	}
+	auto own = StringType::GetCollation(type);
+	return own.empty() || own == CHAR_COLLATION;
+}
+
+idx_t CountPlainTexts(const LogicalType &type) {
+	if (type.id() == LogicalTypeId::LIST) {
+		return CountPlainTexts(ListType::GetChildType(type));
+	}
+	if (type.id() != LogicalTypeId::STRUCT) {
+		return IsPlainTextType(type);
+	}
+	idx_t count = 0;
+	for (auto &field : StructType::GetChildTypes(type)) {
+		count += CountPlainTexts(field.second);
+	}
+	return count;
+}
+
+string WithKeyDigest(const string &collation) {
+	return collation + '#' + CollatorOf(collation).Digest();
+}
 
 string CollationKey(std::string_view text, std::string_view collation) {
 	return CollationClass(text, collation).append(text);
@@ -219,6 +332,7 @@ void AddCollationKeys(Functions &functions) {
 		}));
 	functions.Add(EachElement(COLLATED_TEXTS, {LogicalType::LIST(key)}, TEXT,
 	                          [](const string &bytes, const Row &) { return Value(string(TextOfKey(bytes))); }));
+	functions.Add(NestedKeys());
 	auto marker = PortableMarker(COLLATE_MARKER);
 	marker.arguments.push_back(TEXT);
 	marker.SetFunctionCallback(

@@ -13,6 +13,9 @@ constexpr const char *COLLATION_KEYS = "lbx_collation_keys";
 constexpr const char *COLLATED_TEXTS = "lbx_collated_texts";
 // lbx_collation_class(text, collation) is the key without its text: equal for all that the collation takes as equal.
 constexpr const char *COLLATION_CLASS = "lbx_collation_class";
+// lbx_nested_keys(value, collations) replaces each text inside rows and arrays. It takes a collation for each text of
+// the value's type, and each ends with a line break. One that begins with = gives classes.
+constexpr const char *NESTED_KEYS = "lbx_nested_keys";
 // lbx_collated_jsonb_key(jsonb, collation) orders the strings inside by their keys (order.cpp).
 constexpr const char *COLLATED_JSONB_KEY = "lbx_collated_jsonb_key";
 // lbx_collate(value, collation) stands for a COLLATE clause until the pass `collations` has read it. With an empty
@@ -24,6 +27,13 @@ constexpr std::string_view COLLATE_PREFIX = "lbx:";
 constexpr const char *BYTE_ORDER_MARKER = "lbx_require_byte_order";
 
 string CollationKey(std::string_view text, std::string_view collation);
+// The name with a digest of this machine's keys, as in "icu:de#5f3a". Keys differ between versions of a library even
+// where the order does not, so a worker refuses a name with another digest than its own.
+string WithKeyDigest(const string &collation);
+// A text that is no other type's form, and has no collation of DuckDB's.
+bool IsPlainTextType(const LogicalType &type);
+// Those of a type, also inside its rows and arrays.
+idx_t CountPlainTexts(const LogicalType &type);
 
 void AddCollationKeys(Functions &functions);
 
