@@ -32,7 +32,7 @@ GROUP = 150
 class Setting:
     """The flags of Leibrix, the options of CREATE DATABASE, and what begins a session of either side.
 
-    With such options the walk is in a second database. Datasets and mirrors are in the first, with the judge's collation.
+    With such options the walk is in a second database. Its collated datasets and mirrors are in the first.
     """
 
     flags: tuple = ()
@@ -102,7 +102,7 @@ def walk(stage, options):
         lambda: equal([name for name in required if sampled.isdisjoint(entries[name])], []),
     )
     if not options.only:
-        check("each relation had its frame", lambda: all(map(stage.findings.compared.get, ("table", "dataset", "view"))))
+        check("each relation is judged", lambda: all(map(stage.findings.compared.get, ("table", "dataset", "view"))))
     print(f"seed {options.seed}: {len(chosen)} of {len(entries)} entries, {stage.product.statements} statements")
     print("comparisons:", dict(stage.findings.compared))
 

@@ -316,7 +316,8 @@ class Relations:
         arguments = dict.fromkeys(argument for _, batch, _ in views for case in batch for argument in case.arguments)
         if self.is_collated:
             names = ", ".join(["id", *(self.columns[argument] for argument in arguments)])
-            self.first.must(f"CREATE MIRROR {source} ({names}) FROM judge.public.{self.name}_origin")
+            origin = f"judge.public.{self.name}_origin"
+            self.first.must(f"CREATE MIRROR {source} ({names}) FROM {origin} WITH (keep_definitions = true)")
         else:
             self.first.must(f"CREATE SOURCE {source} {self.definition(arguments)}")
         queries = [self.query(batch, source, operands) for _, batch, operands in views]

@@ -25,7 +25,8 @@ def access_statements(data, kind):
         yield f"GRANT SELECT ON ALL TABLES IN SCHEMA {schema} TO viewer"
     for relation in data.relations.values():
         if relation.policy:
-            name, policy = (relation.dataset, relation.dataset_policy) if kind == "DATASET" else (relation, relation.policy)
+            name = relation.dataset if kind == "DATASET" else relation
+            policy = relation.dataset_policy if kind == "DATASET" else relation.policy
             yield f"CREATE POLICY own ON {name} TO viewer USING ({policy})"
             yield f"ALTER {kind} {name} ENABLE ROW LEVEL SECURITY"
 

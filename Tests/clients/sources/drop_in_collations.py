@@ -86,7 +86,8 @@ QUERIES = [sql.format(key) for key in KEYS for sql in (
     "SELECT count(DISTINCT email), (SELECT count(*) FROM (SELECT DISTINCT email FROM mailed) t) FROM mailed",
     "SELECT count(*) OVER (PARTITION BY email), rank() OVER (ORDER BY email) FROM mailed ORDER BY id",
     "SELECT (SELECT count(*) FROM mailed WHERE email = m.email) FROM mailed m GROUP BY email ORDER BY 1",
-    "TABLE senders ORDER BY 1", "TABLE ranked ORDER BY id", "TABLE by_own", "TABLE by_array ORDER BY 1", "SELECT first_code()",
+    "TABLE senders ORDER BY 1", "TABLE ranked ORDER BY id", "TABLE by_own", "TABLE by_array ORDER BY 1",
+    "SELECT first_code()",
     "SELECT is_early(name), first_of(ARRAY['M', name]) FROM firms WHERE id < 9 ORDER BY id",
     "SELECT count(*) FROM firms WHERE 'F' > ANY (ARRAY[name]) AND 'F' < ALL (ARRAY[code])",
     "SELECT width_bucket(name, ARRAY['a', 'F', 'n']), greatest(login, 'F')::text FROM firms WHERE id < 20 ORDER BY id",
@@ -162,7 +163,8 @@ def move(cluster, database, locale, *flags):
         @checked
         def arrays():
             """a search in an array follows a nondeterministic collation, or is refused"""
-            for sql in "email = ANY ('{ANA@X}')", "ARRAY[email] @> ARRAY['ANA@X']", "email = ANY (ARRAY[lower('BO@X')])":
+            for sql in ("email = ANY ('{ANA@X}')", "ARRAY[email] @> ARRAY['ANA@X']",
+                        "email = ANY (ARRAY[lower('BO@X')])"):
                 try:
                     same(server, f"SELECT count(*) FROM mailed WHERE {sql}")
                 except AssertionError:
