@@ -183,7 +183,8 @@ private:
 		auto outer = std::find_if(keys.restrictions.begin(), keys.restrictions.end(), is_of_join);
 		// Below an outer join the kernels would group by its key too.
 		auto key_count = outer != keys.restrictions.end() ? outer->front().keys->count : input.preserved_keys;
-		auto ratio = input.unkeyed / MaxValue(input.scanned, 1.0);
+		// Either plan reads the preserved side.
+		auto ratio = input.unkeyed / MaxValue(input.scanned - input.preserved_keys, 1.0);
 		// A rollup may answer within the tenant's bound.
 		if (!input.has_join_keys || input.scanned > ScanBudget::Of(context)->Bound()) {
 			return false;
