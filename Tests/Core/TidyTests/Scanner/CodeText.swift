@@ -40,6 +40,7 @@ struct CodeText {
             case UInt8(ascii: "/") where peek(1) == UInt8(ascii: "/"): while at < source.count, peek() != 10 { blank() }
             case UInt8(ascii: "/") where peek(1) == UInt8(ascii: "*"): skipBlockComment()
             case UInt8(ascii: "#") where isSwift && hashesBeforeQuote() > 0: skipString(hashes: hashesBeforeQuote())
+            case UInt8(ascii: "#") where isSwift && peek(1) == UInt8(ascii: "/"): skipRegex()
             case UInt8(ascii: "R") where !isSwift && peek(1) == UInt8(ascii: "\""): skipRawCString()
             case UInt8(ascii: "\""): skipString(hashes: 0)
             case UInt8(ascii: "'") where !isSwift && !isDigitSeparator: skipCharacter()
@@ -74,6 +75,12 @@ struct CodeText {
                 blank()
             }
         } while at < source.count && depth > 0
+    }
+
+    private mutating func skipRegex() {
+        blank(2)
+        while at < source.count, !starts("/#") { blank() }
+        blank(2)
     }
 
     private func hashesBeforeQuote() -> Int {

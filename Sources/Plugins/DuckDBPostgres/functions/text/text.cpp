@@ -357,6 +357,15 @@ static void CountByWords(ClientContext &context) {
 	}
 }
 
+// A void is the empty text.
+static void AddVoids(Functions &functions) {
+	functions.Macro("pg_sleep(s) AS CASE WHEN s::DOUBLE IS NOT NULL THEN "
+	                "coalesce(CAST(sleep_ms(CAST(s::DOUBLE * 1000 AS BIGINT)) AS VARCHAR), '') END");
+	functions.Macro("setseed(s) AS CASE WHEN s::DOUBLE IS NOT NULL THEN "
+	                "coalesce(CAST(system.main.setseed(s::DOUBLE) AS VARCHAR), '') END");
+	functions.Macro("pg_sleep_for(i) AS pg_sleep(epoch(i::INTERVAL))");
+}
+
 void AddText(ClientContext &context, Functions &functions) {
 	CountByWords(context);
 	functions.Add(Each("initcap", {TEXT}, TEXT, Capitalised));
@@ -422,12 +431,7 @@ void AddText(ClientContext &context, Functions &functions) {
 		functions.Macro("\"~" + comparison + "~\"(a, b) AS pg_catalog.lbx_collate(a " + comparison + " b, 'bytes')");
 	}
 	functions.Macro("sha256(b) AS unhex(system.main.sha256(b))");
-	// A void is the empty text.
-	functions.Macro("pg_sleep(s) AS CASE WHEN s::DOUBLE IS NOT NULL THEN "
-	                "coalesce(CAST(sleep_ms(CAST(s::DOUBLE * 1000 AS BIGINT)) AS VARCHAR), '') END");
-	functions.Macro("setseed(s) AS CASE WHEN s::DOUBLE IS NOT NULL THEN "
-	                "coalesce(CAST(system.main.setseed(s::DOUBLE) AS VARCHAR), '') END");
-	functions.Macro("pg_sleep_for(i) AS pg_sleep(epoch(i::INTERVAL))");
+	AddVoids(functions);
 	functions.Macro("chr(n) AS system.main.chr(n::INTEGER)");
 	functions.Macro("btrim(s) AS trim(s, ' '), (s, letters) AS trim(s, letters)");
 }
