@@ -333,20 +333,27 @@ let rooms: [Room] = [
         "Archive", "Base", "Catalog", "ClusterStore", "Columnar", "ControlStore", "Coordination", "ObjectStore",
         "Platform", "ServerConfiguration", "StreamHost", "TableEngine", "Workspace", "WriteAheadLog",
     ]),
+    Room(6, "App/TenantMessages", uses: [
+        "Archive", "Backups", "Base", "Catalog", "ClusterStore", "Columnar", "ControlStore", "Coordination",
+        "DatasetEngine", "ExternalAccess", "Platform", "RelationDescriptions", "ServerConfiguration",
+    ]),
+    Room(6, "App/EngineStatements", uses: [
+        "Base", "Catalog", "Collations", "Columnar", "ControlStore", "DatasetEngine", "DuckDBKit", "Mirrors",
+        "Platform", "Session", "TableEngine",
+    ]),
     Room(6, "App/LeibrixServer", uses: [
-        "Collations",
         "Acceleration", "Archive", "Backoff", "Backups", "Base", "Catalog", "ClusterAdministration", "ClusterStore",
         "Columnar", "Confinement", "ControlStore", "Coordination", "DatasetEngine", "Doorway", "DuckDBKit",
         "EtcdClient", "ExternalAccess", "HTTPDoor", "ManagementRPC", "Mirrors", "MySQLDoor", "Platform",
         "PostgresCatalog", "PostgresDoor", "ProcessLink", "RPCDoor", "Reactor", "RelationDescriptions", "Replicas",
         "ResourceControl", "SQLSyntax", "Scheduling", "ServerConfiguration", "ServerResources", "Session",
         "SessionLink", "Shards", "StreamEngine", "StreamHost", "TableEngine", "TaskProtocol", "TokenAuth", "Visitors",
-        "Workspace",
+        "Workspace", "EngineStatements", "TenantMessages",
     ]),
     Room(6, "App/TenantRole", uses: [
         "Base", "Catalog", "ClusterStore", "ControlStore", "DatasetEngine", "Doorway", "EtcdClient", "ExternalAccess",
         "HTTPDoor", "LeibrixServer", "Platform", "PostgresDoor", "ProcessLink", "Reactor", "RelationDescriptions",
-        "ServerConfiguration", "Session", "StreamHost",
+        "ServerConfiguration", "Session", "StreamHost", "TenantMessages",
     ]),
     Room(6, "App/EmbeddedSession", uses: ["Base", "Columnar", "DuckDBKit", "Platform", "PostgresInput", "Session"]),
     Room(6, "App/LeibrixDemo", uses: [
@@ -360,7 +367,7 @@ let rooms: [Room] = [
         "Session", "TableEngine",
     ]),
     Room(6, "App/ClusterRoles", uses: [
-        "Backups", "LeibrixUp",
+        "Backups", "LeibrixUp", "TenantMessages",
         "Base", "Catalog", "ClusterAdministration", "ClusterStore", "ControlStore", "Coordination", "EtcdClient",
         "Gateway", "HTTPDoor", "LeibrixServer", "ManagementRPC", "Platform", "PostgresDoor", "RPCDoor", "Reactor",
         "ServerConfiguration", "Session",
@@ -378,10 +385,11 @@ let rooms: [Room] = [
         "CLeibrix", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "DatasetEngine", "Connectors", "StreamHost",
         "ValueFormats", "Leibrix",
     ]),
+    Room(6, "App/TPCCWorkload", uses: ["Base", "PostgresClient"]),
     Room(6, "App/Benchmarks", uses: [
         "CBTree", "LearnedIndex", "Base", "Platform", "Columnar", "Reactor", "DuckDBKit", "ColumnStore", "Catalog",
         "ControlStore", "TableEngine", "Nexmark", "StreamEngine", "StreamHost", "PostgresClient", "SampleDashboards",
-        "Leibrix", "ServerResources",
+        "Leibrix", "ServerResources", "TPCCWorkload",
     ]),
     Room(6, "App/leibrix-bench", .executable, uses: ["Base", "Platform", "Leibrix", "Benchmarks"]),
     Room(6, "App/leibrix-cli", .executable, uses: [
@@ -566,7 +574,7 @@ let coldTargets: [String: String] = [
     "ServerConfiguration": "-Osize", "ExternalAccess": "-Osize", "ServerResources": "-Osize", "Backups": "-Osize",
     "RelationDescriptions": "-Osize", "ManagementRPC": "-Osize", "ClusterAdministration": "-Osize",
     "LeibrixServer": "-Osize", "TenantRole": "-Osize", "ClusterRoles": "-Osize", "EmbeddedSession": "-Osize",
-    "LeibrixDemo": "-Osize", "LeibrixUp": "-Osize",
+    "LeibrixDemo": "-Osize", "LeibrixUp": "-Osize", "TenantMessages": "-Osize", "EngineStatements": "-Osize",
     // DDL, EXPLAIN and SHOW.
     "SessionDefinitions": "-Osize", "SessionInspection": "-Osize",
     // Requests to an object store. Records are copied whole, and the table engine applies them.

@@ -11,6 +11,7 @@ internal import Platform
 internal import Reactor
 public import ServerConfiguration
 internal import Session
+internal import TenantMessages
 
 public final class WorkerNode: Sendable {
     private final class Departure: Sendable { let hasBegun = Lock(false) }

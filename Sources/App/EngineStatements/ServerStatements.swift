@@ -1,22 +1,22 @@
-internal import Base
-internal import Catalog
+package import Base
+package import Catalog
 internal import Collations
-internal import Columnar
+package import Columnar
 internal import ControlStore
-internal import DatasetEngine
-internal import DuckDBKit
-internal import Mirrors
-internal import Session
+package import DatasetEngine
+package import DuckDBKit
+package import Mirrors
+package import Session
 
 /// A tenant's SQL server, as its mirrors use it.
-struct ServerStatements: MirrorStatements {
+package struct ServerStatements: MirrorStatements {
     /// It holds the mirrors.
     private weak var sql: SQLServer?
     private let engine: Database
     private let datasets: DatasetEngine
     private let tenant: String
 
-    init(_ sql: SQLServer, engine: Database, _ datasets: DatasetEngine, tenant: String) {
+    package init(_ sql: SQLServer, engine: Database, _ datasets: DatasetEngine, tenant: String) {
         self.sql = sql
         (self.engine, self.datasets, self.tenant) = (engine, datasets, tenant)
     }
@@ -26,43 +26,43 @@ struct ServerStatements: MirrorStatements {
         return sql
     }
 
-    func run(_ statements: [String], as user: String) async throws(LeibrixError) -> [Value] {
+    package func run(_ statements: [String], as user: String) async throws(LeibrixError) -> [Value] {
         try await server().runInBackground(statements, as: user, named: "follow schema")
     }
 
-    func rows(of query: String, parameters: [[Value]], as user: String) async throws(LeibrixError) -> [[Value]] {
+    package func rows(of query: String, parameters: [[Value]], as user: String) async throws(LeibrixError) -> [[Value]] {
         try await MirrorSession(server(), user: user).rows(of: query, parameters: parameters)
     }
 
-    func createView(
+    package func createView(
         _ sql: String, named name: DatasetName, replacing old: TableID?, as user: String,
         amend: @Sendable (ViewDefinition) throws(LeibrixError) -> ViewDefinition
     ) async throws(LeibrixError) {
         try await MirrorSession(server(), user: user).createView(sql, named: name, replacing: old, amend: amend)
     }
 
-    func replaceFunctions(
+    package func replaceFunctions(
         named name: DatasetName, by statements: [String], origin: MirrorOrigin?, isPublic: Bool, as user: String
     ) async throws(LeibrixError) {
         try await MirrorSession(server(), user: user)
             .replaceFunctions(named: name, by: statements, origin: origin, isPublic: isPublic)
     }
 
-    func datasets(of catalog: String) -> [LocalDataset] {
+    package func datasets(of catalog: String) -> [LocalDataset] {
         datasets.datasets(tenant: tenant).filter { $0.spec.source[0] == catalog }.map {
             LocalDataset($0, isLoading: $0.flippedMicros == nil && datasets.failure(of: $0.spec.key) == nil)
         }
     }
 
-    func isAdministrator(_ user: String) -> Bool { sql?.principals.user(user)?.isAdministrator == true }
+    package func isAdministrator(_ user: String) -> Bool { sql?.principals.user(user)?.isAdministrator == true }
 
-    var standsInForSource: Bool { sql?.databaseAlias != nil }
+    package var standsInForSource: Bool { sql?.databaseAlias != nil }
 
-    func collations(of catalog: String) -> Set<String> {
+    package func collations(of catalog: String) -> Set<String> {
         sql?.collations.current.flatMap { $0.catalog == catalog ? $0.verified : nil } ?? []
     }
 
-    func announceTypes(of new: TableCatalog, after old: TableCatalog) throws(LeibrixError) {
+    package func announceTypes(of new: TableCatalog, after old: TableCatalog) throws(LeibrixError) {
         try server().announce(new, after: old, on: try engine.connect())
     }
 }

@@ -6,13 +6,13 @@
 internal import Base
 internal import Catalog
 internal import Columnar
-internal import DatasetEngine
+package import DatasetEngine
 internal import Platform
-internal import Session
+package import Session
 internal import Synchronization
-internal import TableEngine
+package import TableEngine
 
-final class TailTrimmer: Sendable {
+package final class TailTrimmer: Sendable {
     private static let pollMS = 1_000
     /// Between two rounds without a refresh, for rows that reach the table after the dataset.
     private static let periodNanos: UInt64 = 10_000_000_000
@@ -31,14 +31,14 @@ final class TailTrimmer: Sendable {
     private let isPolling = Atomic<Bool>(false)
 
     /// `isHome` is false on a worker that does not have the tenant's tables.
-    init(
+    package init(
         tenant: String, _ datasets: DatasetEngine, _ tables: TableEngine, _ sql: SQLServer,
         isHome: @escaping @Sendable () -> Bool
     ) {
         (self.tenant, self.datasets, self.tables, self.sql, self.isHome) = (tenant, datasets, tables, sql, isHome)
     }
 
-    func start() {
+    package func start() {
         let made = DemandTimer(name: "tails", periodMS: Self.pollMS) { [weak self] in
             self?.startPolling()
             return nil
@@ -63,7 +63,7 @@ final class TailTrimmer: Sendable {
     private var hasTails: Bool { !datasets.datasetsWithTails(tenant: tenant).isEmpty }
 
     /// Before the tables close. Blocks.
-    func close() {
+    package func close() {
         control.withLock { $0.isClosed = true }
         timer.withLock { $0.take() }?.stop()
         while control.withLock({ $0.isTrimming }) {

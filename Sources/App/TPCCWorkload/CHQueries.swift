@@ -1,10 +1,10 @@
 // The 22 questions of CH-benCHmark (Cole et al., "The mixed workload CH-benCHmark", DBTest 2011): those of TPC-H, asked of TPC-C's tables and
 // of three more. Every order is complete, so that two servers answer alike.
-enum CHQueries {
+package enum CHQueries {
     /// Suppliers; a stock's supplier follows from its warehouse and item.
     static func suppliers(_ scale: TPCCScale) -> Int { scale.items / 10 }
 
-    static func tables(_ scale: TPCCScale) -> [String] {
+    package static func tables(_ scale: TPCCScale) -> [String] {
         let regions = ["AFRICA", "AMERICA", "ASIA", "EUROPE", "MIDDLE EAST"]
         return [
             "CREATE TABLE region (r_regionkey int PRIMARY KEY, r_name varchar(25))",
@@ -18,7 +18,7 @@ enum CHQueries {
         ]
     }
 
-    static func all(_ scale: TPCCScale) -> [(Int, String)] {
+    package static func all(_ scale: TPCCScale) -> [(Int, String)] {
         let supplied = "(s_w_id * s_i_id) % \(suppliers(scale)) = su_suppkey"
         let ofLine = "s_w_id = ol_supply_w_id AND s_i_id = ol_i_id"
         let ofOrder = "ol_w_id = o_w_id AND ol_d_id = o_d_id AND ol_o_id = o_id"

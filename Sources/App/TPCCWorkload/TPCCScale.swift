@@ -1,12 +1,12 @@
 /// How much there is of everything; the standard's counts but for the warehouses, or far fewer for tests.
-struct TPCCScale: Sendable {
-    var warehouses: Int
+package struct TPCCScale: Sendable {
+    package var warehouses: Int
     var items = 100_000
     /// Of a district; as many orders.
     var customers = 3_000
     static let districts = 10
 
-    static func of(_ scale: Double) -> TPCCScale {
+    package static func of(_ scale: Double) -> TPCCScale {
         scale < 0.1 ? TPCCScale(warehouses: 1, items: 200, customers: 30) : TPCCScale(warehouses: max(1, Int((4 * scale).rounded())))
     }
 

@@ -2,8 +2,8 @@
 // one.
 internal import Base
 
-enum TPCCSchema {
-    static let tables = [
+package enum TPCCSchema {
+    package static let tables = [
         "CREATE TABLE warehouse (w_id int PRIMARY KEY, w_name varchar(10), w_street varchar(40), w_city varchar(20), w_state char(2), "
             + "w_zip char(9), w_tax numeric(4,4) NOT NULL, w_ytd numeric(12,2) NOT NULL)",
         "CREATE TABLE district (d_w_id int, d_id int, d_name varchar(10), d_street varchar(40), d_city varchar(20), d_state char(2), "
@@ -25,7 +25,7 @@ enum TPCCSchema {
             + "s_remote_cnt int NOT NULL, s_data varchar(50), PRIMARY KEY (s_w_id, s_i_id))",
     ]
 
-    static let indexes = [
+    package static let indexes = [
         "CREATE INDEX customer_name ON customer (c_w_id, c_d_id, c_last, c_first)",
         "CREATE INDEX orders_customer ON orders (o_w_id, o_d_id, o_c_id, o_id)",
     ]
@@ -42,7 +42,7 @@ enum TPCCSchema {
     }
 
     /// What one warehouse has at first, item apart.
-    static func rows(of warehouse: Int, _ scale: TPCCScale) -> [String] {
+    package static func rows(of warehouse: Int, _ scale: TPCCScale) -> [String] {
         let (w, customers, first) = (warehouse, scale.customers, scale.delivered + 1)
         let districts = "generate_series(1, \(TPCCScale.districts)) AS gd(d)"
         let orders = "\(districts), generate_series(1, \(customers)) AS go(o)"
@@ -64,21 +64,21 @@ enum TPCCSchema {
         ]
     }
 
-    static func items(_ scale: TPCCScale) -> String {
+    package static func items(_ scale: TPCCScale) -> String {
         "INSERT INTO item SELECT i, i % 10000, 'item ' || i, (100 + i % 9900) / 100.0, "
             + "CASE WHEN i % 10 = 0 THEN 'ORIGINAL' ELSE repeat('i', 40) END FROM generate_series(1, \(scale.items)) AS gi(i)"
     }
 }
 
 /// The consistency conditions (clause 3.3.2), each as a query that counts what breaches it.
-enum TPCCConditions {
+package enum TPCCConditions {
     private static let orderTotals = "SELECT o_w_id AS w, o_d_id AS d, sum(o_ol_cnt) AS n FROM orders GROUP BY o_w_id, o_d_id"
     private static let delivered =
         "SELECT o_w_id AS w, o_d_id AS d, o_c_id AS c, sum(ol_amount) AS amount FROM orders JOIN order_line "
         + "ON ol_w_id = o_w_id AND ol_d_id = o_d_id AND ol_o_id = o_id WHERE ol_delivery_d IS NOT NULL GROUP BY o_w_id, o_d_id, o_c_id"
     private static let paid = "SELECT h_c_w_id AS w, h_c_d_id AS d, h_c_id AS c, sum(h_amount) AS amount FROM history GROUP BY h_c_w_id, h_c_d_id, h_c_id"
 
-    static let all: [(number: Int, sql: String)] = [
+    package static let all: [(number: Int, sql: String)] = [
         (1, "SELECT count(*) FROM warehouse JOIN (SELECT d_w_id AS w, sum(d_ytd) AS y FROM district GROUP BY d_w_id) s ON s.w = w_id WHERE y <> w_ytd"),
         (2, "SELECT count(*) FROM district LEFT JOIN (SELECT o_w_id AS w, o_d_id AS d, max(o_id) AS o FROM orders GROUP BY o_w_id, o_d_id) s "
             + "ON s.w = d_w_id AND s.d = d_id WHERE o IS NULL OR d_next_o_id - 1 <> o"),

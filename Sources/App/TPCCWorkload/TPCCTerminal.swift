@@ -1,15 +1,15 @@
 // One terminal: a connection, a home warehouse, and the five transactions, each statement prepared and a round trip of its own.
 internal import Base
-internal import PostgresClient
+package import PostgresClient
 
 /// Called on one thread. Random choices come from a seed.
-final class TPCCTerminal {
-    let connection: PostgresConnection
+package final class TPCCTerminal {
+    package let connection: PostgresConnection
     let scale: TPCCScale
     let warehouse: Int
     var random: SeededChoices
 
-    init(_ connection: PostgresConnection, _ scale: TPCCScale, warehouse: Int, seed: UInt64) throws {
+    package init(_ connection: PostgresConnection, _ scale: TPCCScale, warehouse: Int, seed: UInt64) throws {
         self.connection = connection
         self.scale = scale
         self.warehouse = warehouse
@@ -48,10 +48,10 @@ final class TPCCTerminal {
             + "AND ol_o_id >= $3 AND ol_o_id < $4 AND s_w_id = $1 AND s_quantity < $5"),
     ]
 
-    enum Kind: Int, CaseIterable { case newOrder, payment, orderStatus, delivery, stockLevel }
+    package enum Kind: Int, CaseIterable { case newOrder, payment, orderStatus, delivery, stockLevel }
 
     /// The standard's mix at its least: 45, 43, 4, 4, 4 of a hundred.
-    func next() -> Kind {
+    package func next() -> Kind {
         switch random.number(1...100) {
         case ...45: .newOrder
         case ...88: .payment
@@ -63,7 +63,7 @@ final class TPCCTerminal {
 
     /// Runs one to its end, again where the server asks for that. Returns whether it committed (a new order in a hundred rolls back by the
     /// standard), and how often it was run again.
-    func run(_ kind: Kind) throws -> (isCommitted: Bool, retries: Int) {
+    package func run(_ kind: Kind) throws -> (isCommitted: Bool, retries: Int) {
         let state = random
         var retries = 0
         while true {

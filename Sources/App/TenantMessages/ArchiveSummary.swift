@@ -7,12 +7,12 @@ package struct ArchiveSummary: Sendable {
         [\.failing, \.backlogBytes, \.droppedBytes, \.gaps, \.damagedObjects]
     }
 
-    var lagMS = 0
-    var failing = 0
-    var backlogBytes = 0
-    var droppedBytes = 0
-    var gaps = 0
-    var damagedObjects = 0
+    package var lagMS = 0
+    package var failing = 0
+    package var backlogBytes = 0
+    package var droppedBytes = 0
+    package var gaps = 0
+    package var damagedObjects = 0
 
     package init() {}
 
@@ -31,7 +31,7 @@ package struct ArchiveSummary: Sendable {
 
     package var json: JSON { .array(([\Self.lagMS] + Self.sums).map { .integer(Int64(self[keyPath: $0])) }) }
 
-    static func + (left: Self, right: Self) -> Self {
+    package static func + (left: Self, right: Self) -> Self {
         var sum = left
         sum.lagMS = max(left.lagMS, right.lagMS)
         for field in sums { sum[keyPath: field] += right[keyPath: field] }

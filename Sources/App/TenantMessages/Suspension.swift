@@ -8,46 +8,48 @@
 //
 // Rows stay in the file, so that a suspended tenant costs next to no memory.
 internal import Backups
-internal import Base
-internal import Catalog
-internal import Columnar
+package import Base
+package import Catalog
+package import Columnar
 internal import Platform
 internal import RelationDescriptions
 
-struct Suspension: Sendable {
-    struct Summary: Sendable {
-        var datasets: Int = 0
+package struct Suspension: Sendable {
+    package struct Summary: Sendable {
+        package var datasets: Int = 0
         /// What the server's start must not take for orphans.
-        var segmentFolders: [String] = []
+        package var segmentFolders: [String] = []
         /// See `DatasetResume`.
-        var confirmedMicros: [Int64: Int64] = [:]
+        package var confirmedMicros: [Int64: Int64] = [:]
         /// By role, something that it owns or has privileges for. nil if only the process can tell.
-        var roleObjects: [String: String]?
+        package var roleObjects: [String: String]?
         /// The `Archiving.uploadIdentity` of the log archive that has all its commits.
-        var archive: String?
-        var cpuMS: Int = 0
+        package var archive: String?
+        package var cpuMS: Int = 0
         /// On a worker: its `Holdings`, and the datasets that were assigned to it.
-        var holdings: JSON = .null
-        var assigned: Set<String> = []
+        package var holdings: JSON = .null
+        package var assigned: Set<String> = []
+
+        package init() {}
     }
 
     private static let lengthBytes: Int = 16
 
-    var summary: Summary
+    package var summary: Summary
     /// nil while they are only in the file.
     private var content: [UInt8]?
     private var contentOffset: Int = 0
     private var ranges: [String: Range<Int>] = [:]
     private let path: String
 
-    static func folder(in directory: String) -> String { directory + "/suspended" }
+    package static func folder(in directory: String) -> String { directory + "/suspended" }
 
-    static func path(of tenant: String, in directory: String) -> String {
+    package static func path(of tenant: String, in directory: String) -> String {
         folder(in: directory) + "/" + DataLayout.hexadecimal(tenant)
     }
 
     /// From what `ServerParts.describeForSuspension` has returned.
-    init(answer: JSON, path: String) {
+    package init(answer: JSON, path: String) {
         (summary, self.path) = (Summary(json: answer["summary"] ?? .null), path)
         var content: [UInt8] = []
         for table in answer["tables"]?.members ?? [] {
@@ -59,7 +61,7 @@ struct Suspension: Sendable {
     }
 
     /// Reads the header. nil for a file that is missing or damaged.
-    init?(path: String) {
+    package init?(path: String) {
         guard let digits = try? File(path, .read).read(Self.lengthBytes, at: 0),
             let length = Int(String(decoding: digits, as: UTF8.self)), let size = Files.status(path)?.size,
             (0...size).contains(length), let bytes = try? File(path, .read).read(length, at: Self.lengthBytes),
@@ -76,7 +78,7 @@ struct Suspension: Sendable {
     }
 
     /// Makes it durable, and frees its rows.
-    mutating func write() throws(LeibrixError) {
+    package mutating func write() throws(LeibrixError) {
         let tables: [JSON.Member] = ranges.map {
             JSON.Member($0, [.integer(Int64($1.lowerBound)), .integer(Int64($1.upperBound))])
         }
@@ -88,7 +90,7 @@ struct Suspension: Sendable {
     }
 
     /// The same with its rows in memory, for the time between `remove` and the start of the process.
-    var loaded: Suspension {
+    package var loaded: Suspension {
         var copy: Suspension = self
         let count: Int = ranges.values.map(\.upperBound).max() ?? 0
         copy.content = content ?? (try? File(path, .read).read(count, at: contentOffset))
@@ -96,14 +98,14 @@ struct Suspension: Sendable {
     }
 
     /// Durably: a tenant that has run since must not look suspended after a crash.
-    func remove() throws(LeibrixError) {
+    package func remove() throws(LeibrixError) {
         guard Files.exists(path) else { return }
         try Files.remove(path)
         try Files.syncDirectory(of: path)
     }
 
     /// nil if the file has been removed or replaced meanwhile. Columns that a later release has added are NULL.
-    func rows(of table: SystemTable) -> [[Value]]? {
+    package func rows(of table: SystemTable) -> [[Value]]? {
         guard let range = ranges[table.name] else { return [] }
         let bytes: [UInt8]? =
             content.map { Array($0.dropFirst(range.lowerBound).prefix(range.count)) }
@@ -120,7 +122,7 @@ struct Suspension: Sendable {
 }
 
 extension Suspension.Summary {
-    var json: JSON {
+    package var json: JSON {
         let roles: JSON? = roleObjects.map { .object($0.map { JSON.Member($0, .string($1)) }) }
         return [
             "datasets": .integer(Int64(datasets)), "confirmed": Self.json(confirmed: confirmedMicros),

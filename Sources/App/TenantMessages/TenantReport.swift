@@ -20,10 +20,10 @@ package struct TenantReport: Sendable {
     /// A counter, or a histogram with the counts of its buckets.
     package struct Count: Sendable {
         package var name: String
-        var help: String
-        var labels: [(name: String, value: String)]
+        package var help: String
+        package var labels: [(name: String, value: String)]
         package var value: Int
-        var buckets: [Int]
+        package var buckets: [Int]
         var seconds: Double
 
         package var key: String { name + labels.map { "\u{1}\($0.name)=\($0.value)" }.joined() }

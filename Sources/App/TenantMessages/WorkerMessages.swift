@@ -8,16 +8,23 @@ package import Coordination
 /// What one process contributes to its worker's report.
 package struct Holdings: Sendable, Equatable {
     /// The source's mark of each dataset that can be read.
-    package var published: [TenantName: String?] = [:]
-    package var homes: Set<String> = []
-    package var copies: [String: String] = [:]
-    package var parts: [HomeID: PartStatus] = [:]
-    package var marks: [HomeID: [CopyMark]] = [:]
+    package var published: [TenantName: String?]
+    package var homes: Set<String>
+    package var copies: [String: String]
+    package var parts: [HomeID: PartStatus]
+    package var marks: [HomeID: [CopyMark]]
+
+    package init(
+        published: [TenantName: String?] = [:], homes: Set<String> = [], copies: [String: String] = [:],
+        parts: [HomeID: PartStatus] = [:], marks: [HomeID: [CopyMark]] = [:]
+    ) {
+        (self.published, self.homes, self.copies, self.parts, self.marks) = (published, homes, copies, parts, marks)
+    }
 }
 
 extension Holdings {
     /// What is left on the disk without the process.
-    var unserved: Holdings {
+    package var unserved: Holdings {
         Holdings(copies: copies, parts: parts.mapValues { PartStatus(copy: $0.copy) }, marks: marks)
     }
 
@@ -29,7 +36,7 @@ extension Holdings {
         ]
     }
 
-    init(json: JSON, of tenant: String) {
+    package init(json: JSON, of tenant: String) {
         self.init(homes: json["home"]?.bool == true ? [tenant] : [])
         copies[tenant] = json["copy"]?.string
         parts = PartStatus.all(in: json["parts"]).filter { $0.key.tenant == tenant }

@@ -18,6 +18,7 @@ internal import RelationDescriptions
 internal import ServerConfiguration
 internal import Session
 internal import StreamHost
+package import TenantMessages
 
 public final class TenantHost: Sendable {
     private struct Running {

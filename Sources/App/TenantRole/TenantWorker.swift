@@ -10,6 +10,7 @@ internal import Platform
 internal import ProcessLink
 internal import Reactor
 internal import ServerConfiguration
+internal import TenantMessages
 
 final class TenantWorker: Sendable {
     private struct State {

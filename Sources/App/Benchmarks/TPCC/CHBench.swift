@@ -3,6 +3,7 @@
 internal import Base
 internal import Foundation
 internal import PostgresClient
+internal import TPCCWorkload
 
 enum CHBench {
     private struct Side {

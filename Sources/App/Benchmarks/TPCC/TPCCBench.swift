@@ -4,6 +4,7 @@ internal import Base
 internal import Foundation
 internal import PostgresClient
 internal import Synchronization
+internal import TPCCWorkload
 
 enum TPCCBench {
     struct Outcome {

@@ -8,6 +8,7 @@ internal import ClusterStore
 package import ControlStore
 internal import Platform
 package import ServerConfiguration
+package import TenantMessages
 
 extension SQLiteControlStore: ControlSource {
     package func loadCurrent() throws(LeibrixError) -> ControlState { try load() }

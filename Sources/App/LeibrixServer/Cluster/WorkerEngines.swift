@@ -5,6 +5,7 @@ internal import Coordination
 internal import DatasetEngine
 internal import Platform
 internal import Shards
+package import TenantMessages
 
 /// How a process is attached to its cluster.
 package struct ClusterContext: Sendable {

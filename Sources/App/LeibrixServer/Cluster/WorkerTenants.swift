@@ -10,6 +10,7 @@ internal import ControlStore
 internal import Coordination
 internal import Platform
 internal import ServerResources
+package import TenantMessages
 
 package final class WorkerTenants: Sendable {
     private struct Entry {

@@ -11,6 +11,7 @@ internal import Platform
 internal import RelationDescriptions
 internal import Session
 internal import StreamHost
+internal import TenantMessages
 
 extension ServerParts {
     /// Sessions and caches end with the process, and so does its log of statements.

@@ -23,6 +23,7 @@ internal import ResourceControl
 internal import ServerResources
 internal import Session
 internal import StreamHost
+package import TenantMessages
 internal import Workspace
 
 package final class TenantProcess: Sendable {

@@ -14,6 +14,7 @@ internal import Platform
 internal import ResourceControl
 internal import ServerConfiguration
 internal import ServerResources
+internal import TenantMessages
 
 extension TenantProcesses {
     /// While memory is short. A page's next request comes sooner.

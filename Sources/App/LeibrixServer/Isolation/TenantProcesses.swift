@@ -13,6 +13,7 @@ internal import ResourceControl
 internal import ServerConfiguration
 internal import ServerResources
 internal import Session
+package import TenantMessages
 
 /// A control store that holds the data directory's lock.
 protocol DirectoryOwner: Sendable {

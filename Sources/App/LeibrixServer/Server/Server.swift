@@ -14,6 +14,7 @@ public import ServerConfiguration
 internal import ServerResources
 internal import Session
 internal import SessionLink
+internal import TenantMessages
 internal import TokenAuth
 
 public final class Server: Sendable {

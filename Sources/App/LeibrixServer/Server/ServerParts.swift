@@ -25,6 +25,7 @@ package import Session
 internal import Shards
 package import StreamHost
 internal import TableEngine
+package import TenantMessages
 
 package final class ServerParts: Sendable {
     /// The directory's or the cluster's; nil in a tenant's process.

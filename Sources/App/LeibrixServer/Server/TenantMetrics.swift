@@ -11,6 +11,7 @@ internal import Platform
 internal import ResourceControl
 internal import ServerResources
 internal import Session
+internal import TenantMessages
 
 struct TenantMetrics: NamedMetrics {
     private typealias Labels = [(name: String, value: String)]

@@ -13,6 +13,7 @@ internal import ControlStore
 internal import Coordination
 package import DatasetEngine
 package import DuckDBKit
+internal import EngineStatements
 package import ExternalAccess
 package import Mirrors
 internal import Platform

@@ -16,6 +16,7 @@ internal import ServerResources
 package import Session
 internal import StreamHost
 internal import TableEngine
+internal import TenantMessages
 package import Workspace
 
 package final class TenantService: TenantKeeper {
