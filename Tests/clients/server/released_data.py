@@ -81,6 +81,10 @@ ANSWERS = {
         ("admin", "SELECT count(*) FROM nested WHERE labels['app'] = 'a3'", "1200"),
         ("admin", "SELECT count(*) > 0 FROM leibrix.rollups WHERE name = 'by_family'", "t"),
     ],
+    "0.7.0": [
+        ("admin", "SELECT count(*), sum(id), sum(k) FROM grown", "300010|45002850045|1200030"),
+        ("admin", "TABLE books.takings", "275"),
+    ],
 }
 REFUSED = [
     ("INSERT INTO shop.orders (who, total) VALUES ('w', -1)", psycopg.errors.CheckViolation),
