@@ -30,7 +30,8 @@ package struct ServerStatements: MirrorStatements {
         try await server().runInBackground(statements, as: user, named: "follow schema")
     }
 
-    package func rows(of query: String, parameters: [[Value]], as user: String) async throws(LeibrixError) -> [[Value]] {
+    package func rows(of query: String, parameters: [[Value]], as user: String) async throws(LeibrixError) -> [[Value]]
+    {
         try await MirrorSession(server(), user: user).rows(of: query, parameters: parameters)
     }
 

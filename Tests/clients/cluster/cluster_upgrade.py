@@ -174,7 +174,7 @@ with Cluster(earlier, folder, masters=3, workers=3, gateways=2) as cluster:
 
     @checked
     def _():
-        """every acknowledged row is there once, and the home's queries now reach replicas, which have the lake's rows"""
+        """every acknowledged row is there once, and the home's queries reach replicas, which have the lake's rows"""
         session = cluster.connect("homed")
         equal(sorted(row for (row,) in session.execute("TABLE ledger")), sorted(written))
         equal(session.execute("SELECT n, count(*) FROM parts GROUP BY n ORDER BY n").fetchall(), lake_rows())

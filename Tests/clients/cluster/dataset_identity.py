@@ -164,7 +164,8 @@ with Cluster(*sys.argv[1:3]) as cluster, postgres() as (source, catalog):
         at_holder, at_other = map(at_worker, sorted(cluster.workers, key=lambda node: node.name != holder))
         at_holder.execute("CREATE USER ana PASSWORD 'p'; GRANT SELECT (note) ON cards TO ana")
         at_holder.execute("ALTER DATASET cards SET (on_schema_change = 'follow')")
-        until(lambda: one(at_other, "SELECT on_schema_change FROM leibrix.datasets WHERE dataset = 'cards'") == "follow")
+        option = "SELECT on_schema_change FROM leibrix.datasets WHERE dataset = 'cards'"
+        until(lambda: one(at_other, option) == "follow")
         equal(one(at_other, "SELECT note FROM cards"), "plain")
         source.execute("ALTER TABLE cards DROP note; ALTER TABLE cards RENAME pin TO note")
         assert "another column" in str(failure(at_other.execute, "SELECT max(note) FROM cards"))

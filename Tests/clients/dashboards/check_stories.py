@@ -17,6 +17,8 @@ program, folder = sys.argv[1:]
 # The whole CPU as the budget, so that every shape's first run is checked.
 OPTIONS = "--rerun-cpu=100", "--auto-rollups=false"
 TOP = "SELECT page, count(*) AS n FROM visits GROUP BY 1 ORDER BY 2 DESC"
+# A join index is built anew when a key has changed.
+CHANGE_PAGES = "UPDATE pages SET n = n + 1, page = page || repeat('x', id - 20) WHERE id IN (20, 21)"
 VERDICTS = {
     "equal": [
         "SELECT country, count(*), sum(amount), avg(qty), count(DISTINCT visitor) FROM visits GROUP BY 1",
@@ -166,7 +168,7 @@ with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true", audits
         )
 
         def is_plain():
-            admin.execute("UPDATE pages SET n = n + 1 WHERE id = 20")
+            admin.execute(CHANGE_PAGES)
             equal([row[0] for row in admin.execute(sql)], [value(admin, "SELECT max(n) FROM pages")])
             return last_query(admin, "JOIN pages", "fast_paths") == (None,)
 
@@ -189,7 +191,7 @@ with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true", audits
 
         def is_shared(user):
             def is_plain():
-                admin.execute("UPDATE pages SET n = n + 1 WHERE id = 20")
+                admin.execute(CHANGE_PAGES)
                 session.execute(sql)
                 return "no acceleration" in explain(session, sql)
 

@@ -204,7 +204,7 @@ with Server(*sys.argv[1:3]) as server:
 
     @checked
     def undone_definitions():
-        """a failed message takes back its new views of tables and its roles, unless something lasting depends on them"""
+        """a failed message takes back its new views of tables and its roles, unless something lasting needs them"""
         admin.execute("CREATE SOURCE taps (n int)")
         admin.execute("CREATE MATERIALIZED VIEW earlier AS SELECT 1 AS n FROM members")
         for statements in [

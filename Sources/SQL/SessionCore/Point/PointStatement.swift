@@ -5,9 +5,9 @@ internal import Base
 internal import Catalog
 internal import Collations
 internal import Columnar
+internal import Platform
 package import SQLPlanning
 internal import SQLSyntax
-internal import Platform
 
 package final class PointStatement: Sendable {
     /// The way for everything else, planned over the same text.
@@ -47,7 +47,8 @@ package final class PointStatement: Sendable {
     let lateQuery = Lock<(profile: ExecutionProfile, plan: EnginePlan)?>(nil)
 
     init(
-        parsed: ParsedQuery, text: StatementText, clientTypes: [DataType?], parameterTypes: [DataType], plan: PointPlan, general: General,
+        parsed: ParsedQuery, text: StatementText, clientTypes: [DataType?], parameterTypes: [DataType], plan: PointPlan,
+        general: General,
         version: PlanVersion, columns: [ResultColumn], privileges: [TablePrivilege], hasLocale: Bool
     ) {
         self.parsed = parsed

@@ -132,7 +132,9 @@ void AddCitext(ClientContext &context, Functions &functions) {
 	BindEngineFunctionBy(context, "replace", BindCaselessReplace);
 	BindEngineFunctionBy(context, "translate", BindCaselessTranslate);
 	CollationBinding::Get(context).RegisterCollation(
-		CollationCallback([](ClientContext &context, Bound &source, const LogicalType &type, CollationType) { return PushCitext(context, source, type); }));
+		CollationCallback([](ClientContext &context, Bound &source, const LogicalType &type, CollationType) {
+			return PushCitext(context, source, type);
+		}));
 	AddExtremes(functions, CitextType());
 }
 
