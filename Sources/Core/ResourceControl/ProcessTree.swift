@@ -68,12 +68,7 @@ public struct ProcessTree: Sendable {
     }()
 
     /// The CPU time of the root alone, for one system call; nil once it is gone.
-    package var rootCPUNanos: Int? {
-        // What clock_getcpuclockid(3) computes.
-        let clock = clockid_t(~root << 3 | 2)
-        var time = timespec()
-        return unsafe clock_gettime(clock, &time) == 0 ? time.tv_sec * 1_000_000_000 + time.tv_nsec : nil
-    }
+    package var rootCPUNanos: Int? { Clock.cpuNanos(ofProcess: root) }
 
     private static func threads(of process: Int32) -> [Int32] {
         ((try? Files.list("/proc/\(process)/task")) ?? []).compactMap { Int32($0.name) }

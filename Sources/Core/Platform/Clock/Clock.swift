@@ -19,6 +19,14 @@ public struct Clock: Sendable {
     /// The CPU time of all threads of this process.
     package static func processCPUNanos() -> Int { Int(nanos(CLOCK_PROCESS_CPUTIME_ID)) }
 
+    /// The same of another process, without its children; nil once it is gone.
+    package static func cpuNanos(ofProcess process: Int32) -> Int? {
+        // What clock_getcpuclockid(3) computes.
+        let id = clockid_t(~process << 3 | 2)
+        var time = timespec()
+        return unsafe clock_gettime(id, &time) == 0 ? time.tv_sec * 1_000_000_000 + time.tv_nsec : nil
+    }
+
     private static func nanos(_ id: clockid_t) -> UInt64 {
         var time = timespec()
         unsafe clock_gettime(id, &time)
