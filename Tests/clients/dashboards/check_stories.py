@@ -17,7 +17,8 @@ program, folder = sys.argv[1:]
 # The whole CPU as the budget, so that every shape's first run is checked.
 OPTIONS = "--rerun-cpu=100", "--auto-rollups=false"
 TOP = "SELECT page, count(*) AS n FROM visits GROUP BY 1 ORDER BY 2 DESC"
-# A join index is built anew when a key has changed.
+# Without that rewrite, a join index is built anew when a key has changed.
+NO_EXTENDING = "SET disabled_rewrites = 'index of a dimension''s changes'"
 CHANGE_PAGES = "UPDATE pages SET n = n + 1, page = page || repeat('x', id - 20) WHERE id IN (20, 21)"
 VERDICTS = {
     "equal": [
@@ -172,6 +173,7 @@ with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true", audits
             equal([row[0] for row in admin.execute(sql)], [value(admin, "SELECT max(n) FROM pages")])
             return last_query(admin, "JOIN pages", "fast_paths") == (None,)
 
+        admin.execute(NO_EXTENDING)
         wait_until(is_plain, "the plain plan")
         assert "plain plan of its shape" in explain(admin, sql)["no acceleration"]
         equal([is_plain() for _ in range(8)], [True] * 7 + [False])
@@ -196,7 +198,7 @@ with Server(program, f"{folder}/server", *OPTIONS, "--plan-by-cost=true", audits
                 return "no acceleration" in explain(session, sql)
 
             with server.connect(user) as session:
-                session.execute("SET app.paid = 'true'")
+                session.execute(f"{NO_EXTENDING}; SET app.paid = 'true'")
                 wait_until(is_plain, f"the plain plan of {user}")
                 session.execute("SET app.paid = 'false'")
                 return "no acceleration" in explain(session, sql)
