@@ -291,7 +291,9 @@ package final class TenantProcess: Sendable {
     /// Has it close everything, and returns its answer; `endSuspended` must follow. Returns nil if it has work after
     /// all, and goes on, or if it has failed, and is ended like one that has crashed. Blocks.
     func suspend() -> JSON? {
-        guard let answer = try? link.call("suspend", milliseconds: Self.lastWritesMS) else {
+        let answer: JSON
+        do throws(LeibrixError) { answer = try link.call("suspend", milliseconds: Self.lastWritesMS) } catch {
+            Log.error("tenant.suspension", .text("tenant", tenant), .text("error", error.description))
             state.withLock { $0.isOver = true }
             child.end()
             return nil

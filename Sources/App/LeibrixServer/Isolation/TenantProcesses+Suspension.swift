@@ -21,6 +21,7 @@ extension TenantProcesses {
     private static let earlyIdleNanos: UInt64 = 1_000_000_000
     /// A tenant may be suspended and resumed while its rows are read.
     private static let rowAttemptsMax: Int = 4
+    private static let suspensionWaitMS: Int = 10_000
 
     var directory: String { Files.absolute(configuration.dataDirectory ?? "") }
 
@@ -138,10 +139,21 @@ extension TenantProcesses {
             if let rows = suspension?.rows(of: table) { return rows }
             guard suspension == nil else { continue }
             guard let process else { break }
-            if let rows = process.rows(of: table) { return rows }
-            if slot.state.withLock({ $0.process === process && $0.suspension == nil }) { break }
+            let rows: [[Value]]? = process.rows(of: table)
+            // A process that is closing answers late, or without what it has closed.
+            if process.isSuspending {
+                awaitSuspension(in: slot)
+            } else if slot.state.withLock({ $0.process === process && $0.suspension == nil }) {
+                return rows ?? []
+            }
         }
         return []
+    }
+
+    private func awaitSuspension(in slot: Slot) {
+        let done = Doorbell()
+        slot.starts.start { done.ring() }
+        done.wait(milliseconds: Self.suspensionWaitMS)
     }
 
     func status(of tenant: String) -> TenantStatus {
