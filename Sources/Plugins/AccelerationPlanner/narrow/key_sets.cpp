@@ -49,8 +49,9 @@ struct Flow {
 	void Include(const Flow &input) {
 		cost += input.cost;
 		scanned += input.scanned;
-		std::tie(largest, has_join_keys, unkeyed) =
-			std::max(std::tuple(largest, has_join_keys, unkeyed), {input.largest, input.has_join_keys, input.unkeyed});
+		std::tie(largest, has_join_keys, unkeyed, has_periods) =
+			std::max(std::tuple(largest, has_join_keys, unkeyed, has_periods),
+		             {input.largest, input.has_join_keys, input.unkeyed, input.has_periods});
 	}
 
 	double rows = 1, cost = 0;
@@ -61,6 +62,8 @@ struct Flow {
 	bool has_join_keys = false;
 	// The rows that its own conditions leave of that relation.
 	double unkeyed = 0;
+	// Those keys are days, or other periods of its time.
+	bool has_periods = false;
 	// The keys that the preserved side of its topmost join gives, if that is an outer join.
 	double preserved_keys = 0;
 };
@@ -188,14 +191,14 @@ private:
 		// A rollup may answer within the tenant's bound.
 		if (!input.has_join_keys || input.scanned > ScanBudget::Of(context)->Bound()) {
 			return false;
+		} else if (input.has_periods && input.scanned <= LBX_ROW_GROUP_ROWS) {
+			// The rows of a few periods lie together, and are read as fast as the partials of all others are merged.
+			return ratio >= KERNEL_ROWS_PER_ROW;
 		} else if (key_count == 0) {
 			return ratio >= SCANNED_ROWS_PER_FETCH && input.scanned <= NARROWED_ROWS_MAX;
 		}
 		bool has_partials = key_count * ratio <= options.merged_groups_max;
-		// The rows of a few periods lie together, and are read as fast as the partials of all others are merged.
-		bool is_short =
-			outer != keys.restrictions.end() && outer->front().margin_days > 0 && input.scanned <= LBX_ROW_GROUP_ROWS;
-		return ratio >= (has_partials && !is_short ? SCANNED_ROWS_PER_FETCH : KERNEL_ROWS_PER_ROW);
+		return ratio >= (has_partials ? SCANNED_ROWS_PER_FETCH : KERNEL_ROWS_PER_ROW);
 	}
 
 	// Whole groups or partitions are left out, so the others keep their results.
@@ -290,7 +293,9 @@ private:
 			if (!has_join_keys) {
 				own.push_back(&restriction);
 			}
-			flow.has_join_keys |= has_join_keys && restriction[0].IsEquality();
+			bool is_joined = has_join_keys && restriction[0].IsEquality();
+			flow.has_join_keys |= is_joined;
+			flow.has_periods |= is_joined && restriction[0].margin_days > 0;
 			// DuckDB has pushed the others, unless the plan is generic.
 			if (is_last && (has_join_keys || restriction.size() > 1 || restriction[0].margin_days > 0 ||
 			                IsGeneric(*ScanOf(get)))) {
