@@ -1,5 +1,6 @@
 """Processes that hang, and a store that goes back in time. usage: cluster_hangs.py PROGRAM FOLDER"""
 import contextlib
+import glob
 import itertools
 import json
 import os
@@ -19,6 +20,9 @@ labels = itertools.count()
 def frozen(process):
     os.kill(process, signal.SIGSTOP)
     try:
+        # The signal stops one thread first, and the others may still answer.
+        threads = f"/proc/{process}/task/*/status"
+        until(lambda: all("State:\tT" in read(path) for path in glob.glob(threads)))
         yield
     finally:
         with contextlib.suppress(ProcessLookupError):

@@ -195,6 +195,21 @@ def damaged_table():
 
 
 @checked
+def stop_before_first_upload():
+    """a server that cannot upload, and stops before its first try, does not leave the archive looking complete"""
+    server = primary("main")
+    execute(server, "CREATE TABLE sick AS SELECT 1 AS n", "CHECKPOINT")
+    (path,) = glob.glob(f"{folder}/main/data/tables/*.rows")
+    stop(server)
+    with damaged(path):
+        server = primary("main", interval="1m")
+        server.execute("CREATE TABLE late AS SELECT 2 AS n")
+        moment = now()
+        stop(server)
+    refused("ends at", "restore", url, "--data", "copy/data", "--to", moment)
+
+
+@checked
 def damage_after_kill():
     """a damaged table's commits wait in the log for its file, and lost commits of definitions stop the start"""
     server = serve("main")

@@ -10,6 +10,7 @@ package final class DatabaseUploader: Sendable {
         var tickers: [Ticker] = []
         var isClosing = false
         var isClosed = false
+        var hasTriedRound: Bool = false
         var isFenced = false
         var didFence: Callback<@Sendable () -> Void>?
         /// nil while objects are being deleted.
@@ -97,7 +98,9 @@ package final class DatabaseUploader: Sendable {
 
     /// After the engines have closed: a last round, which is waited for only so long.
     package func close(staysClosed: Bool) {
-        guard !control.withLock({ exchange(&$0.isClosed, with: true) }), status.figures.failures == 0 else { return }
+        let (wasClosed, hasTriedRound) = control.withLock { (exchange(&$0.isClosed, with: true), $0.hasTriedRound) }
+        // Until a first round, the head of the last shutdown claims that the archive has all later commits.
+        guard !wasClosed, status.figures.failures == 0 || !hasTriedRound else { return }
         let done = Doorbell()
         background.start { [self] in
             round(closing: staysClosed)
@@ -112,6 +115,7 @@ package final class DatabaseUploader: Sendable {
         writer.withLock { writer in
             guard staysClosed != nil || !control.withLock({ $0.isClosing }) else { return }
             try? status.attempt { () throws(LeibrixError) in try writer.round(closing: staysClosed) }
+            control.withLock { $0.hasTriedRound = true }
         }
         stopIfFenced()
     }
