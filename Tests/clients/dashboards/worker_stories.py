@@ -82,6 +82,8 @@ with Cluster(program, folder) as cluster:
         """a worker holds a part of a dataset, splits answers, and follows the heat"""
         half = value(shop, "SELECT bytes FROM leibrix.datasets WHERE dataset = 'visits'") // 2048
         small = cluster.tenant("small", f"dataset_memory = '{half}KB'")
+        # Each replica follows the heat of its own reads.
+        small.execute("SET replica_reads = off")
         create(small, "visits", "fallback = true")
         whole, first = TILE.format("visits", 22), "SELECT median(qty) FROM visits WHERE ts < '2025-10-23'"
         until(lambda: small.execute(first) and explain(small, first)["route"] != "source")

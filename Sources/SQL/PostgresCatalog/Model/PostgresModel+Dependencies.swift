@@ -102,11 +102,25 @@ extension PostgresModel {
     /// The schema leibrix and its relations belong to the extension of that name. So does what comes from streams,
     /// which pg_dump therefore leaves out.
     private var ownDependencies: [Dependency] {
-        let streamed: Set<[String]> = Set(snapshot.relations.filter(\.isStreamed).map { [$0.schema, $0.name] })
-        let members = relations.filter { $0.schema == "leibrix" || streamed.contains([$0.schema, $0.name]) }
+        let members: [DescribedRelation] = relations.filter { $0.schema == "leibrix" } + streamedRelations
         let own: [Address] = members.map { Address.relation($0.oid) }
         let product = Address(kind: SystemOID.extensionClass, oid: SystemOID.ownExtension)
         return ([.schema(SystemOID.schema("leibrix"))] + own).map { ($0, product, "e") }
+    }
+
+    private var streamedRelations: [DescribedRelation] {
+        let streamed: Set<[String]> = Set(snapshot.relations.filter(\.isStreamed).map { [$0.schema, $0.name] })
+        return relations.filter { $0.schema != "leibrix" && streamed.contains([$0.schema, $0.name]) }
+    }
+
+    /// pg_dump writes the grants on an extension's relation that differ from these, though it leaves the relation out.
+    func initialPrivilegeRows(_ shape: TableShape) -> [[Value]] {
+        streamedRelations.filter { $0.privileges?.isEmpty == false }.map { relation in
+            shape.row([
+                "objoid": oid(relation.oid), "classoid": oid(SystemOID.classes.relation), "objsubid": 0,
+                "privtype": "e", "initprivs": accessList(relation.owner, relation.privileges, TablePrivilege.ofTables),
+            ])
+        }
     }
 
     /// The rule by which PostgreSQL has a view's query.

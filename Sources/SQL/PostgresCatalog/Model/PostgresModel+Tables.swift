@@ -23,6 +23,7 @@ extension PostgresModel {
         case "pg_sequence": relations.compactMap { relation in relation.sequence.map { sequenceRow(shape, relation, $0) } }
         case "pg_sequences": relations.compactMap { relation in relation.sequence.map { sequencesRow(shape, relation, $0) } }
         case "pg_depend": dependencyRows(shape)
+        case "pg_init_privs": initialPrivilegeRows(shape)
         case "pg_rewrite": relations.filter(\.hasRule).map { ruleRow(shape, $0) }
         case "pg_inherits":
             relations.compactMap { relation in
