@@ -14,10 +14,14 @@ extension SQLSession {
         }
         if !transaction.holdsSnapshot { staleReads.warnings.forgetOverdue() }
         let (description, catalog): (Description, TableCatalog) = (plan.description, context.tableCatalog)
+        let scanned: [QueryFacts.Relation] = description.datasetFacts?.relations ?? []
         var mirrors: [TableDefinition] = []
         for relation in description.named.relations {
             let schema: String = relation.schema == "main" ? TableCatalog.publicSchema : relation.schema
-            guard let id = catalog.lookup(schema: schema, engineName: relation.name)?.id else { continue }
+            // The catalog's lookup would be a tenth of a cached answer's work.
+            guard !scanned.contains(where: { $0.isDataset && $0.name == relation.name && $0.schema == schema }),
+                let id = catalog.lookup(schema: schema, engineName: relation.name)?.id
+            else { continue }
             let read: [TableID] = catalog.view(id).map { catalog.views(from: $0).flatMap(\.reads) } ?? [id]
             mirrors += read.compactMap { catalog.table($0) }.filter { $0.mirror != nil }
         }
