@@ -52,9 +52,10 @@ test test-all:
 	scripts/test $(if $(filter test,$@),--tier 1) --width $(WIDTH) --retry
 
 # The scripts and logic files of the first tier against the release build, whose optimiser may use what a debug build
-# does not, such as a pointer's alignment. The debug build has their runner.
+# does not, such as a pointer's alignment. The debug build has their runner, and an example links ConnectorTestKit.
 test-release: library
 	@scripts/setup --tests
+	@SWIFT="$(SWIFT)" $(RELEASE) --target ConnectorTestKit
 	$(BUILD_TESTS)
 	LEIBRIX_EXECUTABLE=$(abspath $(or $(SCRATCH),.build))/release/leibrix scripts/test --release --tier 1 --width $(WIDTH) --retry
 
