@@ -15,7 +15,9 @@ package final class BackgroundJob: Sendable {
     let ticket: JobTicket
     /// A caller is suspended until it has run, so it is never dropped.
     let isAwaited: Bool
-    let mustPause: Atomic<Bool> = Atomic(false)
+    private let mustPause: Atomic<Bool> = Atomic(false)
+    private let paused: Atomic<Bool> = Atomic(false)
+    private let bell: Doorbell = Doorbell()
     private let stopped: Atomic<Bool> = Atomic(false)
     private let spent: Atomic<Int> = Atomic(0)
     private let threadNanosBefore: Atomic<Int> = Atomic(0)
@@ -32,8 +34,17 @@ package final class BackgroundJob: Sendable {
     /// Work calls this on its own thread between two steps. It blocks while the job has to give way to statements.
     package func giveWay() {
         noteThreadTime()
-        while mustPause.load(ordering: .relaxed), !isStopped { Pause.milliseconds(SchedulingLimits.tickMS / 2) }
+        while mustPause.load(ordering: .relaxed), !isStopped {
+            paused.store(true, ordering: .relaxed)
+            bell.wait()
+            paused.store(false, ordering: .relaxed)
+        }
     }
+
+    /// It waits in `giveWay`, and is to go on waiting.
+    var isPaused: Bool { paused.load(ordering: .relaxed) && mustPause.load(ordering: .relaxed) && !isStopped }
+
+    func setMustPause(_ must: Bool) { if mustPause.exchange(must, ordering: .relaxed), !must { bell.ring() } }
 
     /// While `body` runs, the scheduler's timer calls `watcher` every few milliseconds. One last call may overlap its end.
     package func watching<Result>(_ watcher: @escaping @Sendable () -> Void, _ body: () -> Result) -> Result {
@@ -46,7 +57,10 @@ package final class BackgroundJob: Sendable {
 
     func noteSpent(totalNanos: Int) { spent.max(totalNanos, ordering: .relaxed) }
 
-    func stop() { stopped.store(true, ordering: .relaxed) }
+    func stop() {
+        stopped.store(true, ordering: .relaxed)
+        bell.ring()
+    }
 
     func watch() { state.withLock { $0.watcher }?() }
 

@@ -122,6 +122,11 @@ package final class Scheduler: Sendable {
         return state.withLock { $0.queue.add(job, job.ticket, at: now) }
     }
 
+    /// Whether nothing can happen until the server gives this process its turn.
+    private var waitsForTurn: Bool {
+        state.withLock { $0.queue.isMachineBusy && $0.queue.running.allSatisfy(\.job.isPaused) }
+    }
+
     /// Returns the milliseconds until the next tick, if one is needed.
     private func tick() -> Int? {
         let databases: [any ScheduledDatabase] = state.withLock { $0.attached }.compactMap(\.database)
@@ -136,7 +141,7 @@ package final class Scheduler: Sendable {
             state.queue.isMachineBusy = ProcessUsage.own[.isBackgroundPaused] != 0
             for entry in state.queue.running {
                 state.queue.charge(entry.job, totalNanos: entry.job.spentNanos)
-                entry.job.mustPause.store(state.queue.mustPause(entry.ticket), ordering: .relaxed)
+                entry.job.setMustPause(state.queue.mustPause(entry.ticket))
             }
             var started: [(BackgroundJob, Bool)] = []
             while let job = state.queue.startNext() { started.append((job, state.queue.runsPromptly(job.ticket))) }
@@ -150,7 +155,7 @@ package final class Scheduler: Sendable {
             let waitMS: Int? = databases.compactMap { $0.tidy() }.min().map { max($0, SchedulingLimits.tidyMS) }
             state.withLock { $0.tidyDueAt = waitMS.map { now + UInt64($0) * 1_000_000 } }
         }
-        guard !hasJobs else { return SchedulingLimits.tickMS }
+        guard !hasJobs else { return waitsForTurn ? SchedulingLimits.turnMS : SchedulingLimits.tickMS }
         let dueAt: UInt64? = state.withLock { $0.tidyDueAt }
         return dueAt.map { max(Int(($0 - min($0, now)) / 1_000_000) + 1, SchedulingLimits.tickMS) }
     }

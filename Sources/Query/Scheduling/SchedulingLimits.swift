@@ -22,5 +22,7 @@ package enum SchedulingLimits {
     /// The timer's period while there are jobs, and while the process is active without any.
     static let tickMS: Int = 10
     static let tidyMS: Int = 1_000
+    /// Its period while it is another process's turn. The server decides that as often, and most tenants are waiting.
+    static let turnMS: Int = 100
     static let stopWaitMS: Int = 2_000
 }
