@@ -95,7 +95,10 @@ extension PostgresModel {
         return ofFunctions
             + triggers.flatMap { trigger -> [Dependency] in
                 let own = Address(kind: SystemOID.triggerClass, oid: trigger.oid)
-                return [(own, .relation(trigger.relation.oid), "a"), (own, Address(kind: SystemOID.classes.function, oid: trigger.definition.function.rawValue), "n")]
+                return [
+                    (own, .relation(trigger.relation.oid), "a"),
+                    (own, Address(kind: SystemOID.classes.function, oid: trigger.definition.function.rawValue), "n"),
+                ]
             }
     }
 

@@ -14,7 +14,8 @@ extension Rules {
     private static let top: Set<String> = ["leibrix-cli"]
     /// The targets that compose a process, and so may end it or read its environment.
     private static let composers: Set<String> = [
-        "Leibrix", "ServerConfiguration", "LeibrixServer", "TenantRole", "ClusterRoles", "LeibrixUp", "EngineStatements",
+        "Leibrix", "ServerConfiguration", "LeibrixServer", "TenantRole", "ClusterRoles", "LeibrixUp",
+        "EngineStatements",
     ]
     private static let sleeps = ["usleep", "nanosleep", "sleep", "Thread.sleep", "Task.sleep"]
 
