@@ -52,10 +52,10 @@ test test-all:
 	scripts/test $(if $(filter test,$@),--tier 1) --width $(WIDTH) --retry
 
 # The scripts and logic files of the first tier against the release build, whose optimiser may use what a debug build
-# does not, such as a pointer's alignment. The debug build has their runner, and an example links ConnectorTestKit.
+# does not, such as a pointer's alignment. The debug build has their runner, and an example links two more targets.
 test-release: library
 	@scripts/setup --tests
-	@SWIFT="$(SWIFT)" $(RELEASE) --target ConnectorTestKit
+	@for target in ConnectorTestKit JournalConnector; do SWIFT="$(SWIFT)" $(RELEASE) --target $$target || exit 1; done
 	$(BUILD_TESTS)
 	LEIBRIX_EXECUTABLE=$(abspath $(or $(SCRATCH),.build))/release/leibrix scripts/test --release --tier 1 --width $(WIDTH) --retry
 
