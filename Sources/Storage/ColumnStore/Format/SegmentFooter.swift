@@ -54,7 +54,10 @@ extension SegmentFooter {
         columns = []
         statistics = []
         sketches = []
-        for _ in 0..<(try reader.count(itemBytes: DistinctSketch.registerCount)) {
+        let columnCount: Int = try reader.count(itemBytes: DistinctSketch.registerCount)
+        columns.reserveCapacity(columnCount)
+        statistics.reserveCapacity(columnCount)
+        for _ in 0..<columnCount {
             let name = try reader.string()
             let flags = try reader.integer(UInt8.self)
             guard flags <= 1 else { throw FormatFault("column flags \(flags)") }
@@ -89,6 +92,7 @@ extension ByteReader {
             offset <= end, length <= end - offset
         else { throw FormatFault("a row group at \(offset) with \(length) bytes lies outside of the file") }
         var chunks: [ColumnChunk] = []
+        chunks.reserveCapacity(types.count)
         for type in types { chunks.append(try chunk(type, rows: rows, length: length)) }
         return PlacedRowGroup(offset: offset, node: RowGroupNode(rows: rows, columns: chunks, length: length))
     }

@@ -49,8 +49,6 @@ public final class MappedSegment: Sendable {
     public let checksum: UInt64
     /// Of all rows, a column each; `distinct` by sketch.
     public let statistics: [ColumnStatistics]
-    /// A column each; they merge over segments.
-    public let sketches: [DistinctSketch]
     /// What it would take more without packed columns.
     public let bytesSavedByPacking: Int
     let placed: [PlacedRowGroup]
@@ -67,7 +65,6 @@ public final class MappedSegment: Sendable {
             rows = footer.rows
             checksum = trailer.footerChecksum
             statistics = footer.statistics
-            sketches = footer.sketches
             placed = footer.rowGroups
             bytesSavedByPacking = footer.rowGroups.reduce(0) { $0 + $1.node.bytesSavedByPacking }
             mapping = SegmentMapping(file)
@@ -93,6 +90,10 @@ public final class MappedSegment: Sendable {
     private static func copy(_ file: MappedFile, _ offset: Int, _ count: Int) -> [UInt8] {
         unsafe file.bytes.extracting(offset..<offset + count).withUnsafeBytes { unsafe Array($0) }
     }
+
+    /// A column each; they merge over segments. They are read from the file, since kept copies would be half of the
+    /// heap of a dataset with many small epochs. There are none if the footer has been damaged since it was mapped.
+    public var sketches: [DistinctSketch] { (try? Self.parse(mapping.file))?.1.sketches ?? [] }
 
     /// Bytes of address space that are mapped: whole pages. All of them are resident once every column has been read.
     public var bytes: Int { mapping.bytes }

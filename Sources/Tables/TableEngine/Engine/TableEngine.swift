@@ -57,7 +57,7 @@ public struct TableEngineConfiguration: Sendable {
 @safe
 public final class TableEngine: Sendable {
     let configuration: TableEngineConfiguration
-    let snapshots = SnapshotRegistry()
+    let snapshots: SnapshotRegistry
     let waits = WaitGraph()
     let sequences = Sequences()
     let sinkEpochs = SinkEpochs()
@@ -95,6 +95,7 @@ public final class TableEngine: Sendable {
     /// Opens the configured directory and recovers what was committed there. Blocks. Throws `directoryLocked`, `corruptLog`,
     /// `corruptSegment`, or what the disk says.
     public init(_ configuration: TableEngineConfiguration = TableEngineConfiguration()) throws(LeibrixError) {
+        snapshots = try SnapshotRegistry()
         self.configuration = configuration
         memory = MemoryMeter(limit: configuration.memoryMax)
         memoryChanges = MemoryChanges(bytesMax: configuration.changesBytesMax)

@@ -16,18 +16,24 @@ final class FrozenRows: @unchecked Sendable {
     let rows: Int
     let layouts: [ColumnLayout]
     let cells: UnsafeMutablePointer<CellLayout>
-    /// Distinct values, a column each.
-    let sketches: [DistinctSketch]
     private var below: [UnsafeMutablePointer<CellLayout>] = unsafe []
 
     init(_ place: Place) {
         self.place = place
         switch place {
-        case .memory(let image): (rows, layouts, sketches) = (image.rows, image.layouts, image.sketches)
-        case .file(let file): (rows, layouts, sketches) = (file.rows, file.layouts(ofRowGroup: 0), file.sketches)
+        case .memory(let image): (rows, layouts) = (image.rows, image.layouts)
+        case .file(let file): (rows, layouts) = (file.rows, file.layouts(ofRowGroup: 0))
         }
         unsafe cells = .allocate(capacity: max(layouts.count, 1))
         for (index, layout) in layouts.enumerated() { unsafe (cells + index).initialize(to: cell(layout)) }
+    }
+
+    /// Distinct values, a column each.
+    func readSketches() -> [DistinctSketch] {
+        switch place {
+        case .memory(let image): image.sketches
+        case .file(let file): file.sketches
+        }
     }
 
     private func cell(_ layout: ColumnLayout) -> CellLayout {

@@ -7,24 +7,25 @@
 //    written its slot, and starts again when that is newer. One of the two sees the other.
 // 2. READ COMMITTED moves a slot forward while a collector looks: it sees the old number or the new one, both are right.
 internal import Base
+internal import Platform
 internal import Synchronization
 
 @safe
 final class SnapshotRegistry: @unchecked Sendable {
     private static let stride = 8
     private static let parked: UInt64 = .max
+    /// All zero at first. Few slots are ever used, and only their pages cost memory.
+    private let memory: ReservedMemory
     private let slots: UnsafeMutablePointer<Atomic<UInt64>>
     private let used = Atomic<Int>(0)
     private let announced = Atomic<UInt64>(0)
     private let hint = Atomic<UInt64>(0)
 
-    init() {
+    init() throws(LeibrixError) {
         let count = TableEngineLimits.transactionsMax * Self.stride
-        unsafe slots = .allocate(capacity: count)
-        for index in 0..<count { unsafe (slots + index).initialize(to: Atomic(0)) }
+        memory = try ReservedMemory(bytes: count * MemoryLayout<Atomic<UInt64>>.stride)
+        unsafe slots = memory.base.bindMemory(to: Atomic<UInt64>.self, capacity: count)
     }
-
-    deinit { unsafe slots.deallocate() }
 
     /// Registers the newest snapshot that `current` gives, in a slot that was used before if that is free. nil when there are too
     /// many transactions.

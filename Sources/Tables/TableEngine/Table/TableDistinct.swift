@@ -18,9 +18,10 @@ struct TableDistinct {
     }
 
     mutating func add(_ frozen: FrozenRows) {
-        guard frozen.sketches.count == sketches.count else { return }
+        let added: [DistinctSketch] = frozen.readSketches()
+        guard added.count == sketches.count else { return }
         rows += frozen.rows
-        for (place, sketch) in frozen.sketches.enumerated() {
+        for (place, sketch) in added.enumerated() {
             sketches[place].merge(sketch)
             estimates[place] = sketches[place].estimate()
         }
