@@ -113,7 +113,7 @@ let rooms: [Room] = [
     Room(2, "Query/DuckDBKit", uses: ["CDuckDB", "Base", "Platform", "Columnar"]),
     Room(2, "Query/ScanKernels", uses: ["CPacking", "CScanKernels", "Platform"]),
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
-    Room(2, "Storage/Catalog", uses: ["Base", "Columnar", "Platform"]),
+    Room(2, "Storage/Catalog", uses: ["Base", "Columnar"]),
     Room(2, "SQL/Collations", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
     Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
@@ -305,7 +305,7 @@ let rooms: [Room] = [
     Room(6, "App/ServerConfiguration", uses: [
         "Archive", "Base", "CYAML", "Catalog", "Columnar", "Connectors", "Coordination", "DatasetEngine", "DuckDBKit",
         "EtcdClient", "HTTPClient", "HTTPDoor", "ObjectStore", "Platform", "ProcessLink", "Reactor", "ResourceControl",
-        "SQLSyntax", "Session", "TokenAuth", "Tracing",
+        "SQLSyntax", "Doorway", "TokenAuth", "Tracing",
     ]),
     Room(6, "App/ExternalAccess", uses: [
         "Base", "Catalog", "Columnar", "Confinement", "Connectors", "ControlStore", "DatasetEngine", "DuckDBKit",
@@ -604,11 +604,16 @@ let cSettings: [CSetting] = [.unsafeFlags(headers + lines + ["-fvisibility=hidde
 let cxxSettings: [CXXSetting] = [
     .unsafeFlags(headers + ["-w", "-UDEBUG"]), .define("NDEBUG", .when(configuration: .release)),
 ]
-/// Plugins name each other's headers by their paths below Sources. They touch every row, so debug builds optimise them.
-let pluginSettings: [CXXSetting] = [
-    .unsafeFlags(["", "/Native/CDuckDB/include"].map { "-I\(Context.packageDirectory)/Sources\($0)" }),
-    .unsafeFlags(["-O2"]),
-]
+/// Debug builds do not optimise these. The others have scans and operators, and get the cheapest level.
+let coldPlugins: Set<String> = ["AccelerationPlanner", "DuckDBPostgres", "DuckDBSources"]
+/// Plugins name each other's headers by their paths below Sources.
+func pluginSettings(_ name: String) -> [CXXSetting] {
+    [
+        .unsafeFlags(["", "/Native/CDuckDB/include"].map { "-I\(Context.packageDirectory)/Sources\($0)" }),
+        .unsafeFlags(["-O2"], .when(configuration: .release)),
+        .unsafeFlags([coldPlugins.contains(name) ? "-O0" : "-O1"], .when(configuration: .debug)),
+    ]
+}
 /// DuckDB's headers are compiled once, as a Clang module, and not for each unit.
 let precompiled: [CXXSetting] = {
     let folder = "\(Context.packageDirectory)/Sources/Native/CDuckDB/precompiled"
@@ -645,7 +650,8 @@ func target(_ room: Room) -> Target {
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)", sources: ["units"],
             publicHeadersPath: "units",
-            cSettings: cSettings, cxxSettings: cxxSettings + pluginSettings + precompiled, linkerSettings: links)
+            cSettings: cSettings, cxxSettings: cxxSettings + pluginSettings(room.name) + precompiled,
+            linkerSettings: links)
     case .swift:
         return .target(
             name: room.name, dependencies: dependencies, path: "Sources/\(room.path)",

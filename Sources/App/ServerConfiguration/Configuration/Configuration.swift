@@ -1,8 +1,8 @@
 public import Catalog
 package import Connectors
+package import Doorway
 internal import DuckDBKit
 public import Platform
-package import Session
 
 /// What a server runs with, after flags, environment, file and defaults. Every field has a row in `Setting.table`.
 public struct Configuration: Sendable {
