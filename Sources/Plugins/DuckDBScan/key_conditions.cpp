@@ -85,6 +85,33 @@ bool HasPeriodBetween(const JoinKeySet &keys, const KeyTest &test, int64_t low, 
 	});
 }
 
+// No index has the rows with a NULL, so they are taken from the column's bitmap. A group with many is left to the scan.
+void AddNullRows(ClientContext &context, const Snapshot &rows, column_t column, FoundRows &found) {
+	for (auto entry = found.begin(); entry != found.end();) {
+		auto &[index, listed] = *entry;
+		rows.Verify(index, {column});
+		auto &group = rows.Group(index);
+		auto valid = group.columns[column].validity;
+		auto rows_max = idx_t(group.rows * INDEXED_SHARE_MAX);
+		std::vector<uint32_t> nulls, both;
+		for (idx_t word = 0; valid && word * 64 < group.rows && nulls.size() <= rows_max; word++) {
+			auto visible = group.visible ? group.visible[word] : UINT64_MAX;
+			for (auto bits = ~valid[word] & visible; bits; bits &= bits - 1) {
+				if (auto row = word * 64 + idx_t(__builtin_ctzll(bits)); row < group.rows) {
+					nulls.push_back(uint32_t(row));
+				}
+			}
+		}
+		if (nulls.size() > rows_max || group.columns[column].encoding == LBX_ALL_NULL) {
+			entry = found.erase(entry);
+			continue;
+		}
+		ScanBudget::Of(context)->Spend(nulls.size());
+		std::set_union(listed.begin(), listed.end(), nulls.begin(), nulls.end(), std::back_inserter(both));
+		entry++->second = std::move(both);
+	}
+}
+
 // A costly check: the index has found each row that the filter passes.
 void CheckFoundRows(const Snapshot &rows, const KeyMembership &membership, const FoundRows &found) {
 	KeyFilter filter(membership);
@@ -238,15 +265,15 @@ bool ScanConditions::MayPass(const Snapshot &rows, idx_t group) const {
 
 FoundRows ScanConditions::FindByIndex(ClientContext &context, const shared_ptr<Snapshot> &rows,
                                       const vector<idx_t> &groups) {
-	auto suits = [](const KeyMembership &own) {
-		return !own.is_pushed && own.share <= INDEXED_SHARE_MAX &&
-		       std::none_of(own.any.begin(), own.any.end(), [](auto &test) { return test.keeps_nulls; });
-	};
+	auto suits = [](const KeyMembership &own) { return !own.is_pushed && own.share <= INDEXED_SHARE_MAX; };
 	auto best = std::find_if(memberships.begin(), memberships.end(), suits);
 	FoundRows found;
 	for (idx_t i = 0; best != memberships.end() && i < best->any.size(); i++) {
 		auto own =
 			Layers::Get().find_rows_by_keys(context, scan, rows, best->any[i].column, *best->any[i].keys, groups);
+		if (best->any[i].keeps_nulls) {
+			AddNullRows(context, *rows, best->any[i].column, own);
+		}
 		// A row group's rows are known once each test of an OR has given its own.
 		for (auto entry = own.begin(); i > 0 && entry != own.end();) {
 			auto earlier = found.find(entry->first);

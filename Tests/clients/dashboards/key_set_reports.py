@@ -54,6 +54,17 @@ with Server(program, f"{folder}/server", "--result-cache=0", "--plan-by-cost=fal
         equal(scanned_rows(server.connect("ann"), plain.format(7)), None)
 
     @checked
+    def null_keys():
+        """a set with a NULL that matches is fetched too, with the visible rows that have no key"""
+        admin.execute("CREATE TABLE picked AS VALUES (7), (NULL)")
+        admin.execute("INSERT INTO desk.tickets SELECT i, NULL FROM generate_series(300001, 300010) i")
+        admin.execute("UPDATE desk.tickets SET board = NULL WHERE id = 1; DELETE FROM desk.tickets WHERE id = 300002")
+        sql = "SELECT b.id, t.id FROM picked b(id) JOIN desk.tickets t ON t.board IS NOT DISTINCT FROM b.id"
+        until(lambda: scanned_rows(admin, sql) < 1000)
+        equal(sorted(row for key, row in admin.execute(sql) if key is None), [1, 300001, *range(300003, 300011)])
+        equal(sum(key == 7 for key, _ in admin.execute(sql)), 60)
+
+    @checked
     def cast_keys():
         """keys are cast back to a column whose cast loses nothing, and keep their meaning in NOT IN"""
         admin.execute("CREATE TABLE wanted (price numeric(12, 3), at timestamp, name text)")

@@ -550,8 +550,8 @@ private:
 	vector<LogicalOperator *> joins_above;
 	double outer_rows = INFINITY;
 	bool is_barred = false;
-	// A LIMIT or the client may not want all rows.
-	bool may_stop = true;
+	// A LIMIT may not want all rows.
+	bool may_stop = false;
 	std::map<idx_t, double> item_rows;
 
 	// What further visits of an operator need not find again.
