@@ -24,7 +24,9 @@ final class HostReaders: MirrorReaders {
     }
 
     func policy(using column: String, of table: TableDefinition) -> String? {
-        guard let datasets = try? store.load().datasets.values else { return "a policy that could not be read" }
+        guard let datasets = try? store.load(.definitions).datasets.values else {
+            return "a policy that could not be read"
+        }
         let policies = datasets.filter { $0.spec.tenant == tenant && $0.spec.isNamed }.flatMap(\.spec.access.policies)
         return policies.first { $1.condition.mayName(table.name) && $1.condition.mayRead(column: column) }.map {
             "policy \($0.key)"

@@ -91,6 +91,24 @@ final class Folder {
         }
     }
 
+    @Test func onlyTheEpochsOfTheNamedTenantsAreLeftOut() throws {
+        let folder = try Folder()
+        let store = try SQLiteControlStore(directory: folder.path)
+        let names = ["a", "a/b", "a0", "ab", "ä"]
+        for name in names {
+            try store.commit([.put(.tenant(TenantRecord(name: name)))])
+            for case .epoch(var epoch) in Self.records {
+                epoch.tenant = name
+                try store.commit([.put(.epoch(epoch))])
+            }
+        }
+        for name in names {
+            let state = try store.load(ControlScope(tenantsWithoutEpochs: [name]))
+            #expect(Set(state.epochs.map(\.tenant)) == Set(names).subtracting([name]))
+            #expect(Set(state.tenants.keys) == Set(names))
+        }
+    }
+
     @Test func oneProcessADirectory() throws {
         let folder = try Folder()
         let store = try SQLiteControlStore(directory: folder.path)

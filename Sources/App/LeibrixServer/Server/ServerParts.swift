@@ -171,7 +171,7 @@ package final class ServerParts: Sendable {
         _ = principals.follow { [weak self] write, _ in
             if case .delete(.user(let name)) = write { self?.sql.terminateSessions(of: name) }
         }
-        publishGauges()
+        publishGauges(onlyTenant: store == nil ? first : nil)
     }
 
     private static func quotas(
@@ -307,7 +307,8 @@ package final class ServerParts: Sendable {
         IntegrationSettings.flushTraces()
     }
 
-    private func publishGauges() {
+    /// A tenant's process computes them for each report, so it must not walk over all tenants.
+    private func publishGauges(onlyTenant: String?) {
         let datasets = datasets
         let (principals, processes) = (principals, processes)
         metrics.computed("leibrix_rollup_bytes", "Bytes of rollups in this process.") {
@@ -322,7 +323,8 @@ package final class ServerParts: Sendable {
         metrics.computed("leibrix_datasets", "Datasets there are.") {
             let others = processes?.reports.reduce(0) { $0 + $1.datasets } ?? 0
             let suspended: Int = processes?.suspended.values.reduce(0) { $0 + $1.datasets } ?? 0
-            return principals.tenants.reduce(others + suspended) { $0 + datasets.datasets(tenant: $1.name).count }
+            let names: [String] = onlyTenant.map { [$0] } ?? principals.tenants.map(\.name)
+            return names.reduce(others + suspended) { $0 + datasets.datasets(tenant: $1).count }
         }
         if let processes {
             metrics.computed("leibrix_tenants_suspended", "Tenants that are suspended now.") {

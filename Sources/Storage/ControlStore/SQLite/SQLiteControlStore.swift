@@ -63,23 +63,35 @@ public final class SQLiteControlStore: ControlStore {
     public func load() throws(LeibrixError) -> ControlState { try load(ControlScope()) }
 
     public func load(_ scope: ControlScope) throws(LeibrixError) -> ControlState {
-        // No UTF-8 has the byte FF, so it sorts after every path with the prefix. An epoch's tenant follows "tenants/".
-        let sql: String = """
-            SELECT path, kind, value FROM records WHERE path >= ?1 AND path < ?1 || x'ff' AND (kind <> 'epoch'
-              OR ?2 AND substr(path, 9, instr(substr(path, 9), '/') - 1) NOT IN (SELECT value FROM json_each(?3)))
-            ORDER BY path
-            """
+        // No UTF-8 has the byte FF, so it sorts after every path with the prefix.
+        let selection: String = "SELECT path, kind, value FROM records WHERE path >= ?1 AND path <"
+        let nextEpochSQL: String = "\(selection) ?2 || x'ff' AND kind = 'epoch' ORDER BY path LIMIT 1"
         let prefixes: [String]? = scope.tenant.map { name, settings in
             ["tenants/\(ControlKey.part(name))/"] + settings.map { ControlKey.setting($0).path }
         }
-        let omitted: String = JSON.array(scope.tenantsWithoutEpochs.map { .string(ControlKey.part($0)) }).text()
+        let omitted: Set<[UInt8]> = Set(scope.tenantsWithoutEpochs.map { Array(ControlKey.part($0).utf8) })
         return try locked { database throws(LeibrixError) in
             var state = ControlState()
             state.revision = try Self.number(database, "revision")
-            let rows = try (prefixes ?? [""]).map { (prefix) throws(LeibrixError) in
-                try database.run(sql, [.text(prefix), .integer(scope.hasEpochs ? 1 : 0), .text(omitted)])
+            var rows: [[SQLiteDatabase.Cell]] = []
+            for prefix in prefixes ?? [""] {
+                var from: String = prefix
+                // Epochs are nearly all of a large store, and SQLite reads each record that it steps over.
+                while !scope.hasEpochs || !omitted.isEmpty,
+                    let path = try database.run(nextEpochSQL, [.text(from), .text(prefix)]).first?[0].text
+                {
+                    let tenant: [UInt8] = Array(path.utf8.dropFirst("tenants/".count).prefix { $0 != 0x2F })
+                    let epochs: String = "tenants/" + String(decoding: tenant, as: UTF8.self) + "/epochs"
+                    // "0" follows "/".
+                    let (first, end): (String, String) = (epochs + "/", epochs + "0")
+                    guard path.utf8.starts(with: first.utf8) else { break }
+                    let bound: String = scope.hasEpochs && !omitted.contains(tenant) ? end : first
+                    rows += try database.run("\(selection) ?2 ORDER BY path", [.text(from), .text(bound)])
+                    from = end
+                }
+                rows += try database.run("\(selection) ?2 || x'ff' ORDER BY path", [.text(from), .text(prefix)])
             }
-            for row in rows.joined() {
+            for row in rows {
                 guard let kind = row[1].text, let value = row[2].text, let record = ControlRecord(kind: kind, value: value) else {
                     throw LeibrixError(
                         .io, "the control store holds a record that cannot be read: \(row[0].text ?? "")",
