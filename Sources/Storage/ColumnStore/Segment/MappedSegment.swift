@@ -91,7 +91,7 @@ public final class MappedSegment: Sendable {
         unsafe file.bytes.extracting(offset..<offset + count).withUnsafeBytes { unsafe Array($0) }
     }
 
-    /// A column each; they merge over segments. They are read from the file, since kept copies would be half of the
+    /// A column each; they merge over segments. They are read from the file, since copies would be a third of the
     /// heap of a dataset with many small epochs. There are none if the footer has been damaged since it was mapped.
     public var sketches: [DistinctSketch] { (try? Self.parse(mapping.file))?.1.sketches ?? [] }
 
