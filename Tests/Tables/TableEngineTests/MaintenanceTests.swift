@@ -55,6 +55,25 @@ import Testing
         #expect(try f.rows("SELECT count(*) FROM t WHERE n = 1000000") == [[1]])
     }
 
+    @Test func `A reader that began while a group was encoded keeps its old cells`() throws {
+        let f = try Fixture()
+        try f.run { t in for id in 0...2_048 { try f.insert(Int64(id), 0, t) } }
+        let store = try f.run { try $0.store(f.table) }
+        weak let cells = store.locked { $0.groups[0].hot }
+        var reader: TableTransaction?
+        store.freezeFull(in: f.engine, horizon: f.engine.oldestSnapshot) {
+            _ = try? f.run { try f.insert(-1, 0, $0) }
+            reader = try? f.begin()
+            return false
+        }
+        #expect(store.locked { $0.groups[0].frozen != nil })
+        f.engine.maintain()
+        #expect(cells != nil)
+        try #require(reader).rollback()
+        f.engine.maintain()
+        #expect(cells == nil)
+    }
+
     @Test func `Worn groups are emptied and go`() throws {
         let f = try ScannedFixture()
         try f.fixture.run { t in

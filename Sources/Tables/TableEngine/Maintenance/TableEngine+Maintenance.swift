@@ -28,11 +28,11 @@ extension TableEngine {
                 _ = try? store.addGroup(state)
             }
             store.freeRetired(ifIdle: snapshots)
-            let dropped = store.dropEnded(newest: snapshot, horizon: horizon)
+            let dropped = store.dropEnded(in: self, horizon: horizon)
             if dropped.contains(where: { $0.loadFile != nil || expiring.contains(store.id) }) {
                 durability?.requestCheckpoint(covering: snapshot)
             }
-            store.freezeFull(newest: snapshot, horizon: horizon, packs: configuration.packsSegments)
+            store.freezeFull(in: self, horizon: horizon, packs: configuration.packsSegments)
             store.forgetLoadStamps(horizon)
         }
         if needsRoom { try? checkpoint() }
@@ -88,13 +88,13 @@ extension TableStore {
 
     /// Groups all of whose rows are gone go, but for the hot one; what was retired long enough ago is let go of. Returns the former.
     @discardableResult
-    func dropEnded(newest: UInt64, horizon: UInt64) -> [RowGroupStore] {
+    func dropEnded(in engine: TableEngine, horizon: UInt64) -> [RowGroupStore] {
         // Freed outside of the lock.
         let (ended, freed) = locked { state -> ([RowGroupStore], [AnyObject]) in
             let ended = state.groups.dropLast().filter { $0.collected >= $0.rows && $0.uncommitted == 0 }
             for group in ended {
                 unsafe directory.set(group.number, nil)
-                state.retired.append((newest, group))
+                state.retire(group, in: engine)
             }
             if !ended.isEmpty {
                 let numbers = Set(ended.map(\.number))
@@ -103,7 +103,7 @@ extension TableStore {
                 state.changes += 1
             }
             let freed = state.retired.filter { $0.newest < horizon }.map(\.memory)
-            state.retired.removeAll { $0.newest < horizon }
+            state.removeRetired { $0.newest < horizon }
             return (ended, freed)
         }
         withExtendedLifetime(freed) {}
@@ -115,7 +115,7 @@ extension TableStore {
         let retired = locked { $0.retired.map(\.memory) }
         guard !retired.isEmpty, snapshots.isIdle else { return }
         let identities = Set(retired.map { ObjectIdentifier($0) })
-        locked { $0.retired.removeAll { identities.contains(ObjectIdentifier($0.memory)) } }
+        locked { $0.removeRetired { identities.contains(ObjectIdentifier($0.memory)) } }
         withExtendedLifetime(retired) {}
     }
 
@@ -132,7 +132,7 @@ extension TableStore {
     var hasLoadFiles: Bool { locked { $0.groups.contains { $0.loadFile != nil } } }
 
     /// Encodes full groups whose rows everybody sees or nobody will. The encoding runs without the lock: such a group takes no rows.
-    func freezeFull(newest: UInt64, horizon: UInt64, packs: () -> Bool) {
+    func freezeFull(in engine: TableEngine, horizon: UInt64, packs: () -> Bool) {
         while let (group, hot) = freezable(horizon) {
             guard let encoded = try? hot.encoded(types, packs: packs()) else {
                 locked { _ in group.staysHot = true }
@@ -142,7 +142,7 @@ extension TableStore {
                 // A checkpoint and the maintenance may have had the same group in hand.
                 guard group.hot === hot else { return }
                 state.sketch(encoded)
-                if let old = group.freeze(encoded) { state.retired.append((newest, old)) }
+                if let old = group.freeze(encoded) { state.retire(old, in: engine) }
                 if group.uncommitted == 0, group.newestInsert <= horizon { group.forgetInsertStamps() }
                 state.changes += 1
                 state.kept = nil

@@ -102,7 +102,7 @@ final class TableState {
     /// Of `endedRows`, the first not collected.
     var endedFirst = 0
     /// What readers may still look at, with the newest commit when it was let go of.
-    var retired: [(newest: UInt64, memory: AnyObject)] = []
+    private(set) var retired: [(newest: UInt64, memory: AnyObject)] = []
     /// Versions that are there for the newest snapshot: inserts less deletes, counted at commit.
     var liveRows = 0
     var bounds: TableBounds
@@ -115,6 +115,16 @@ final class TableState {
         bounds = TableBounds(columns: types.count)
         distinct = TableDistinct(columns: types.count)
     }
+
+    /// Keeps memory for the readers that found it before it was replaced. Call it after the replacement: with a commit
+    /// number from before, a reader with a newer snapshot would not hold the memory back.
+    func retire(_ memory: AnyObject, in engine: TableEngine) {
+        // The replacement must be visible before the number is read.
+        atomicMemoryFence(ordering: .sequentiallyConsistent)
+        retired.append((engine.snapshot, memory))
+    }
+
+    func removeRetired(where isFree: ((newest: UInt64, memory: AnyObject)) -> Bool) { retired.removeAll(where: isFree) }
 
     /// Takes an encoded group's values into the estimates.
     func sketch(_ frozen: FrozenRows) { distinct.add(frozen) }

@@ -97,13 +97,13 @@ extension Checkpointer {
     }
 
     /// Step 6.
-    func mapWritten(_ plan: CheckpointPlan, newest: UInt64) throws(LeibrixError) {
+    func mapWritten(_ plan: CheckpointPlan, in engine: TableEngine) throws(LeibrixError) {
         for (store, group, frozen, file) in plan.mappable {
             let mapped = try GroupFile.map(
                 directory + "/" + file, disk, table: store.id, group: group.number, rows: frozen.rows, types: store.types, isTrusted: true)
             store.locked { state in
                 guard group.frozen === frozen, let old = group.move(to: mapped) else { return }
-                state.retired.append((newest, old))
+                state.retire(old, in: engine)
                 state.changes += 1
                 state.kept = nil
             }

@@ -91,7 +91,7 @@ final class Checkpointer: Sendable {
         }
         let horizon = engine.snapshots.horizon(newest: engine.snapshot)
         for store in version.stores.values {
-            store.freezeFull(newest: engine.snapshot, horizon: horizon, packs: engine.configuration.packsSegments)
+            store.freezeFull(in: engine, horizon: horizon, packs: engine.configuration.packsSegments)
         }
         // Before the snapshot: what is known of a reader here began before it.
         let (end, bound) = (log.log.status.end.rawValue, UInt64(engine.configuration.changesBytesMax))
@@ -131,7 +131,7 @@ final class Checkpointer: Sendable {
         engine.changeReaders.release(readers.map { ($0.name, $0.reader.position) })
         try log.log.truncate(below: position)
         try removeUnneeded(state)
-        try mapWritten(plan, newest: engine.snapshot)
+        try mapWritten(plan, in: engine)
         faults.reach(.checkpointDone)
         return manifest
     }
