@@ -2,11 +2,13 @@
 // A -> B once and for all. A line that closes a circle is a deadlock that two threads can meet in, whether or not they do today.
 // Locks of one kind are not ordered among each other.
 #include "lbx_locks.h"
+#include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { KINDS_MAX = 512, HELD_MAX = 32 };
 
@@ -70,6 +72,22 @@ static int only_tells(void) {
   return known == 2;
 }
 
+// LBX_LOCKS=delay pauses a thread at random before it takes its first lock and when it has given up its last one. That
+// widens the gaps in which another thread can change what was just read.
+static void delay_at_random(void) {
+	enum { ONE_IN = 40, MICROS_BITS_MAX = 16 };
+	static atomic_int answer; // 1: no, 2: yes
+	if (!atomic_load_explicit(&answer, memory_order_relaxed)) {
+		const char *wish = getenv("LBX_LOCKS");
+		atomic_store(&answer, wish && !strcmp(wish, "delay") ? 2 : 1);
+	}
+	if (atomic_load_explicit(&answer, memory_order_relaxed) == 2 && random() % ONE_IN == 0) {
+		int saved = errno;
+		usleep((useconds_t)(random() % (2 << random() % MICROS_BITS_MAX)));
+		errno = saved;
+	}
+}
+
 static const char *draw(const struct held *outer, uint32_t kind, struct place at) {
   unsigned char seen[KINDS_MAX] = {0};
   const char *found = NULL;
@@ -101,6 +119,8 @@ static const char *draw(const struct held *outer, uint32_t kind, struct place at
 
 const char *lbx_lock_taking(uint64_t number, uint32_t kind, const char *file, uint32_t line) {
   struct place at = {file, line};
+  if (held_count == 0)
+	  delay_at_random();
   for (int i = 0; i < held_count; i++) {
     if (held[i].number == number) {
       snprintf(
@@ -122,6 +142,8 @@ void lbx_lock_given(uint64_t number) {
     if (held[i].number != number) continue;
     for (; i + 1 < held_count; i++) held[i] = held[i + 1];
     held_count--;
-    return;
+	if (held_count == 0)
+		delay_at_random();
+	return;
   }
 }
