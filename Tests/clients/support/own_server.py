@@ -1,12 +1,19 @@
 """A `leibrix serve` of a script's own, and what Linux tells of it and its loaders."""
+import contextlib
 import glob
 import json
 import os
+import pathlib
+import signal
 import subprocess
+import sys
 import time
 
 import lakes  # finds psycopg
 import psycopg
+
+CRASHES = (signal.SIGSEGV, signal.SIGBUS, signal.SIGILL, signal.SIGTRAP, signal.SIGFPE, signal.SIGABRT, signal.SIGSYS)
+BACKTRACE_SECONDS_MAX = 120
 
 
 def refusal(connection, sql):
@@ -56,8 +63,21 @@ class Server:
         return self
 
     def __exit__(self, *error):
+        if any(error) or getattr(sys.modules.get("check"), "failures", 0):
+            # A crashing server closes its sockets before it ends.
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self.report_end(self.process.wait(2))
         self.process.kill()
         self.process.wait()
+
+    def report_end(self, status):
+        """The log is removed with the test's folder, and a rare crash would leave no trace."""
+        log = pathlib.Path(self.folder, "log")
+        # A copy of the crashed process writes the backtrace, which takes long on a busy machine.
+        deadline = time.monotonic() + (BACKTRACE_SECONDS_MAX if -status in CRASHES else 0)
+        while b"Backtrace took" not in log.read_bytes() and time.monotonic() < deadline:
+            time.sleep(0.5)
+        print(f"the server had ended with status {status}; its log:\n{log.read_text(errors='replace')[-100_000:]}")
 
     def connect(self, user="admin", password="p"):
         return psycopg.connect(host="127.0.0.1", port=self.port, user=user, password=password, dbname="leibrix", autocommit=True, prepare_threshold=None)
