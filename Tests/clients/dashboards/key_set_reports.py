@@ -94,22 +94,19 @@ with Server(program, f"{folder}/server", "--result-cache=0", "--plan-by-cost=fal
         """a key set fetches through the index that a to-one join has left, as its rows change"""
         admin.execute("""CREATE TABLE parts AS SELECT i AS id, i % 7 AS kind FROM generate_series(1, 210000) i;
             CREATE TABLE uses AS SELECT i AS id, i * 7 % 215000 AS part FROM generate_series(1, 300000) i""")
+        # Encodes the full row groups now. In the background that would outdate the join index at a random moment.
+        admin.execute("CHECKPOINT")
         joined, plain = "FROM uses b LEFT JOIN parts p ON p.id = b.part", server.connect()
         plain.execute("SET acceleration = off")
         narrow = f"SELECT b.id, p.id, p.kind {joined} WHERE b.id < 300 ORDER BY 1"
-
-        def is_fetched():
-            admin.execute(f"SELECT kind, count(*) {joined} GROUP BY 1")
-            return "fetches by an automatic index" in analyzed(admin, narrow)
-
         for change in (
             "UPDATE parts SET kind = kind + 10 WHERE id < 100",
             "DELETE FROM parts WHERE id IN (7, 14)",
             "UPDATE parts SET id = 7 WHERE id = 21",
         ):
             admin.execute(change)
-            # A join index is of one layout of the rows, which background work may change between the two statements.
-            until(is_fetched, failure=lambda change=change: change)
+            admin.execute(f"SELECT kind, count(*) {joined} GROUP BY 1")
+            assert "fetches by an automatic index" in analyzed(admin, narrow), change
             equal(admin.execute(narrow).fetchall(), plain.execute(narrow).fetchall())
         equal(admin.execute("SELECT count(*) FROM leibrix.dataset_indexes WHERE dataset = 'parts'").fetchone(), (0,))
 
