@@ -41,7 +41,7 @@ import Testing
         }
     }
 
-    @Test(.enabled(if: SeedRun.isSoak), arguments: [nil, 2])
+    @Test(.enabled(if: SeedRun.isSoak, "only in make soak"), arguments: [nil, 2])
     func theCostOfTenantsIsMeasured(active: Int?) throws {
         var context = context
         context.tenantCost = TenantCostOptions(tenants: 3, active: active, skew: 1)
