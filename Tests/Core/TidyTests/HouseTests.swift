@@ -44,6 +44,7 @@ import Testing
         expectNone(tree.swift.flatMap(Rules.readErrorTexts))
     }
     @Test func noBareFunctionInALock() { expectNone(tree.swift.flatMap(Rules.bareFunctionsInLocks)) }
+    @Test func noFirstOfALazyCompactMap() { expectNone(tree.swift.flatMap(Rules.firstOfLazyCompactMap)) }
     @Test func medianFile() { #expect(Rules.median(tree.files) <= Rules.medianFileLines) }
     @Test func bannedCalls() { expectNone(tree.swift.flatMap(Rules.bannedCalls)) }
     @Test func nothingLeftOpen() { expectNone(tree.files.flatMap(Rules.unfinishedWords)) }

@@ -89,6 +89,19 @@ import Testing
         #expect(Rules.bareFunctionsInLocks(SourceFile(path: "Sources/A.swift", text: text)).map(\.line) == [2, 3])
     }
 
+    @Test func firstOfALazyCompactMapIsFound() {
+        let text = """
+            let a = names.lazy.compactMap { state.withLock { $0[name] } }.first
+            if let b = items.lazy.filter(\\.isLive).compactMap(\\.error).first { throw b }
+            let c = names.lazy.compactMap { find($0) }.first { $0.isLive }
+            let d = names.compactMap { find($0) }.first
+            let e = names.lazy.compactMap({ name in
+                find(name)
+            }).last
+            """
+        #expect(Rules.firstOfLazyCompactMap(swift(text)).map(\.line) == [1, 2, 5])
+    }
+
     @Test func importsAreHeld() {
         let rule = ImportRule(house: house)
         let file = swift("import Base\ninternal import Foundation\npublic import tool\n@preconcurrency internal import Glibc\n// import X\n", room: "Engine")

@@ -7,14 +7,14 @@ package enum InputFormat: String, Sendable, CaseIterable {
 
     /// A log may begin in the middle of an entry, so the first line that is one decides.
     init(detecting head: [UInt8]) {
-        let formats = head.split(separator: UInt8(ascii: "\n")).lazy.compactMap { line -> InputFormat? in
+        let format: InputFormat? = head.split(separator: UInt8(ascii: "\n")).firstNonNil { line -> InputFormat? in
             if line.starts(with: "--".utf8) { return nil }
             if line.starts(with: #"{"timestamp":"#.utf8) { return .jsonlog }
             if LogEntry(csv: Array(line)) != nil { return .csvlog }
             // In a SQL file such words would be inside a string.
             return LogEntry(stderr: Array(line.prefix { $0 != UInt8(ascii: "'") })) == nil ? nil : .stderr
         }
-        self = formats.first ?? .sql
+        self = format ?? .sql
     }
 }
 

@@ -150,7 +150,7 @@ extension IcebergManifest {
 
     /// Of an Avro record, which may be optional.
     private static func fields(of type: JSON?) -> [JSON] {
-        (type?.array ?? [type ?? .null]).lazy.compactMap { $0["fields"]?.array }.first ?? []
+        (type?.array ?? [type ?? .null]).firstNonNil { $0["fields"]?.array } ?? []
     }
 
     private static func field(_ id: Int64, _ name: String, in type: JSON?) -> JSON? {

@@ -69,7 +69,7 @@ extension ServerAdapter {
             pairs = uri.drop { $0 != "?" }.dropFirst().split(separator: "&")
         }
         for pair in pairs.map({ $0.split(separator: "=", maxSplits: 1) }) where pair.count == 2 { found[pair[0].lowercased()] = String(pair[1]) }
-        return names.lazy.compactMap { found[$0] }.first
+        return names.firstNonNil { found[$0] }
     }
 
     /// The scanner's defaults make every tinyint(1) a BOOLEAN, and leave timestamps in the server's zone. StarRocks and

@@ -85,9 +85,9 @@ struct FolderListing: Sendable {
 
     /// The first table whose files cannot be read as plain ones.
     var firstTable: (folder: String, format: TableFormat)? {
-        formats.sorted { $0.key < $1.key }.lazy.compactMap { path, formats in
+        formats.sorted { $0.key < $1.key }.firstNonNil { path, formats in
             formats.filter(\.endsListing).min().map { (folder: path, format: $0) }
-        }.first
+        }
     }
 
     private func isVisible(_ name: String) -> Bool { includesHidden || !SourceFiles.isHidden(name) }

@@ -1,4 +1,5 @@
 // What the names in a statement stand for: relations, types and functions, by the search path.
+internal import Base
 package import Catalog
 internal import Columnar
 package import SQLSyntax
@@ -73,7 +74,9 @@ package struct Namespace: Sendable {
             }
             return type
         }
-        guard let own = (schema.map { [$0] } ?? searchPath).lazy.compactMap({ catalog.type(schema: $0, name: name) }).first else { return nil }
+        guard let own = (schema.map { [$0] } ?? searchPath).firstNonNil({ catalog.type(schema: $0, name: name) }) else {
+            return nil
+        }
         return syntax.dimensions == 0 ? base(SQLType(own.id.rawValue)) : SQLType(own.arrayOID)
     }
 

@@ -18,7 +18,7 @@ extension PostgresModel {
     func callersRelation(_ name: SQLName) -> DescribedRelation? {
         guard name.schema == nil || name.schema == "pg_temp" else { return relation(name) }
         let schemas: [String] = FunctionCaller.schemas.filter { name.schema == nil || $0.hasPrefix("pg_temp_") }
-        return schemas.lazy.compactMap { self.relation(SQLName(schema: $0, name: name.name)) }.first
+        return schemas.firstNonNil { self.relation(SQLName(schema: $0, name: name.name)) }
     }
 
     func name(ofType oid: UInt32, modifier: Int32?, in schemas: [String]) -> String {

@@ -98,7 +98,7 @@ public final class PostgresModel: Sendable {
     /// A relation by its name; without a schema those that need none.
     func relation(_ name: SQLName) -> DescribedRelation? {
         if let schema = name.schema { return relationsByName[SQLNameKey(schema: schema, name: name.name)] }
-        return ["public", "pg_catalog"].lazy.compactMap { self.relationsByName[SQLNameKey(schema: $0, name: name.name)] }.first
+        return ["public", "pg_catalog"].firstNonNil { self.relationsByName[SQLNameKey(schema: $0, name: name.name)] }
     }
 
     /// pg_class's number of a relation, for result columns.

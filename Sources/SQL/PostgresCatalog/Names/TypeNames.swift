@@ -62,7 +62,7 @@ enum TypeNames {
     }
 
     private static func first(named name: String, in schemas: [String], _ model: PostgresModel) -> TypeDefinition? {
-        schemas.lazy.compactMap { schema in model.snapshot.types.first { $0.name == name && $0.schema == schema } }.first
+        schemas.firstNonNil { schema in model.snapshot.types.first { $0.name == name && $0.schema == schema } }
     }
 
     /// The number of a type by any name that SQL has for it; nil when there is none.

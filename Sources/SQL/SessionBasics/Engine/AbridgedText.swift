@@ -1,3 +1,4 @@
+internal import Base
 internal import SQLSyntax
 
 /// A text with one item left of each long IN (…) of constants and parameters. Neither names nor types of a query depend on the others, and
@@ -22,7 +23,7 @@ struct AbridgedText {
                 place += 1
                 continue
             }
-            let numbers = items.map { item in item.lazy.compactMap { text.parameterNumber(tokens[$0]) }.first }
+            let numbers = items.map { item in item.firstNonNil { text.parameterNumber(tokens[$0]) } }
             let kept = numbers.firstIndex { $0 != nil } ?? 0
             if let leader = numbers[kept] { for case let number? in numbers where number != leader { leaders[number] = leader } }
             sql += text.string(copied..<tokens[place + 1].end) + text.string(tokens[items[kept].lowerBound].start..<tokens[items[kept].upperBound - 1].end)

@@ -70,7 +70,9 @@ extension Names {
     /// The rows of a table or view as a type.
     package func rowType(_ name: String) -> DataType? {
         let catalog = context.tableCatalog
-        guard let id = context.searchSchemas.lazy.compactMap({ catalog.lookup(schema: $0, name: name)?.id }).first else { return nil }
+        guard let id = context.searchSchemas.firstNonNil({ catalog.lookup(schema: $0, name: name)?.id }) else {
+            return nil
+        }
         return (catalog.table(id) ?? catalog.view(id).map { TriggerOwner($0).table }).map { .structure($0.fields) }
     }
 }

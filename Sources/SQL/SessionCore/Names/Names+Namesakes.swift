@@ -17,7 +17,9 @@ extension Names {
             guard let name = isSpelled ? text.stringValue(token) : text.name(token), catalog.namesakes.contains(name) else { continue }
             var schema: String?
             if isSpelled || text.standsForType(place) && text.token(at: place + 1).kind != .dot {
-                schema = schemas.lazy.compactMap { catalog.type(schema: $0, name: name) }.first.flatMap { $0.isNamesake ? $0.schema : nil }
+                schema = schemas.firstNonNil { catalog.type(schema: $0, name: name) }.flatMap {
+                    $0.isNamesake ? $0.schema : nil
+                }
             } else if text.isCall(place), !context.server.facts.builtInNames.contains(name.lowercased()) {
                 // A server that stands in for its source has no earlier calls for an import to take over.
                 schema =
@@ -42,7 +44,8 @@ extension Names {
     package func userType(_ type: TypeName, in schemas: [String]? = nil) -> TypeDefinition? {
         let named = context.tableCatalog.types.filter { $0.name.lowercased() == type.name.lowercased() }
         if let schema = type.schema { return named.first { $0.schema == (schema == "main" ? "public" : schema == "pg_temp" ? temporarySchema : schema) } }
-        return (schemas ?? context.searchSchemas).lazy.compactMap { schema in named.first { $0.schema == schema } }.first ?? named.first { !$0.isNamesake }
+        return (schemas ?? context.searchSchemas).firstNonNil { schema in named.first { $0.schema == schema } }
+            ?? named.first { !$0.isNamesake }
     }
 
     /// A type by name; nil for none that CREATE TYPE made.

@@ -16,9 +16,9 @@ package struct Names: StatementWork {
     {
         let catalog = context.tableCatalog
         let (schema, last) = try split(name)
-        return (schema.map { [$0] } ?? context.searchSchemas).lazy.compactMap { schema in
+        return (schema.map { [$0] } ?? context.searchSchemas).firstNonNil { schema in
             isEngineName ? catalog.lookup(schema: schema, engineName: last.name) : catalog.lookup(schema: schema, name: last.name)
-        }.first
+        }
     }
 
     /// The schema that is written, if one is, and the name.

@@ -22,7 +22,7 @@ extension SQLSession {
         inputs.isSharded =
             plan.description.datasetFacts?.isSharded
             ?? plan.sourceNames.contains { server.datasets?.isSharded($0) == true }
-        inputs.notReady = plan.sourceNames.lazy.compactMap { self.server.datasets?.notReady($0) }.first
+        inputs.notReady = plan.sourceNames.firstNonNil { self.server.datasets?.notReady($0) }
         adjust(&inputs)
         inputs.cache = cacheUse(plan, inputs, text, parameters, profile)
         let routed = RoutedQuery(inputs, cache: server.results, accelerator: server.datasets?.accelerator)

@@ -148,7 +148,7 @@ private struct SessionFacts: Sendable {
         guard let name = try? SQLSyntax.ObjectName(spelled: text) else { return nil }
         let written = name.parts.dropLast().last?.name
         let schemas = written.map { [$0 == "pg_temp" ? temporarySchema : $0 == "main" ? "public" : $0] } ?? path
-        return schemas.lazy.compactMap { catalog.lookup(schema: $0, name: name.last.name) }.first
+        return schemas.firstNonNil { catalog.lookup(schema: $0, name: name.last.name) }
     }
 
     private func schemas(_ implicit: Bool) -> String {

@@ -27,7 +27,7 @@ final class WindowSpread: Operator {
     init(_ plan: Plan, _ pipelines: CorePipelines, outlet: Outlet) {
         self.plan = plan
         inputs = pipelines.inputs.map { $0[0] }
-        windows = pipelines.built.compactMap { $0.operators.lazy.compactMap { $0 as? WindowOperator }.first }
+        windows = pipelines.built.compactMap { $0.operators.firstNonNil { $0 as? WindowOperator } }
         direct = pipelines.direct
         self.outlet = outlet
         isByKey = !plan.isMergeable

@@ -47,7 +47,7 @@ extension StreamPlanner {
         var below: [(node: PlanNode, time: KeyedTime?)] = []
         for child in node.children { below.append(try withKeyedTime(child)) }
         node.children = below.map(\.node)
-        guard let time = below.lazy.compactMap(\.time).first else { return (node, nil) }
+        guard let time = below.firstNonNil(\.time) else { return (node, nil) }
         switch node.kind {
         case .input, .filter, .lookup: return (node, time)
         case .project(_, let scalars): return (node, time.projected(scalars))

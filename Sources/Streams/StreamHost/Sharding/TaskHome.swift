@@ -96,7 +96,7 @@ package struct TaskHome: Sendable {
     private func answer(report json: JSON) throws(LeibrixError) -> JSON {
         guard let report = TaskReport(json: json) else { throw TaskMessage.unreadable }
         let (objects, version) = definitions(of: report.group)
-        let known = objects.lazy.compactMap(\.sharding?.group).first
+        let known = objects.firstNonNil(\.sharding?.group)
         guard let group = known ?? registry.cluster.groups.first(where: { $0.id == report.group }) else { return [:] }
         let now = TaskRegistry.nowMS
         let progress = changeProgress(of: group) { $0.receive(report, nowMS: now) }
@@ -154,7 +154,7 @@ package struct TaskHome: Sendable {
             while host.object(object.name)?.origin == object.origin {
                 let progress = progress(of: group)
                 let statuses = (0..<group.count).map { progress.lastReport(of: $0)?.statuses[object.origin] }
-                if let refusal = statuses.lazy.compactMap({ $0?.refusal }).first { throw refusal }
+                if let refusal = statuses.firstNonNil({ $0?.refusal }) { throw refusal }
                 guard let missing = statuses.firstIndex(of: nil) else { return }
                 guard TaskRegistry.nowMS < deadline else {
                     throw LeibrixError(

@@ -64,7 +64,7 @@ struct TaskStatuses {
     private static func worst(_ statuses: [Status]) -> Status {
         func rank(_ status: Status) -> Int { states.firstIndex(of: status.state) ?? states.firstIndex(of: "") ?? 0 }
         let ranked = statuses.sorted { rank($0) < rank($1) }
-        var all = Status(state: ranked.first?.state ?? "", error: ranked.lazy.compactMap(\.error).first)
+        var all = Status(state: ranked.first?.state ?? "", error: ranked.firstNonNil(\.error))
         all.rows = statuses.reduce(0) { $0 + $1.rows }
         all.badRecords = statuses.reduce(0) { $0 + $1.badRecords }
         all.lag = statuses.contains { $0.lag != nil } ? statuses.reduce(0) { $0 + ($1.lag ?? 0) } : nil

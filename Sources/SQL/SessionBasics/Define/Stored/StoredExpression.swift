@@ -63,7 +63,9 @@ package struct StoredExpression {
             guard ["nextval", "currval", "setval"].contains(where: { text.isWord(text.token(at: place - 2), $0) }), let written = text.stringValue(text.tokens[place]),
                 let parts = try? SQLText(written), case let names = parts.tokens.compactMap(parts.name), let name = names.last
             else { return nil }
-            let found = (names.dropLast().last.map { [$0] } ?? path).lazy.compactMap { catalog.lookup(schema: $0, name: name) }.first
+            let found = (names.dropLast().last.map { [$0] } ?? path).firstNonNil {
+                catalog.lookup(schema: $0, name: name)
+            }
             return found.flatMap { catalog.sequence($0.id) }.map { (text.tokens[place], $0) }
         }
     }

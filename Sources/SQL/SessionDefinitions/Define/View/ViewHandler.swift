@@ -195,7 +195,9 @@ struct ViewHandler: StatementWork {
         for reference in references {
             let schemas = reference.schema.map { [$0 == "main" ? "public" : $0] } ?? path
             let catalog = context.tableCatalog
-            if let relation = schemas.lazy.compactMap({ catalog.lookup(schema: $0, engineName: reference.name) }).first { reads.insert(relation.id) }
+            if let relation = schemas.firstNonNil({ catalog.lookup(schema: $0, engineName: reference.name) }) {
+                reads.insert(relation.id)
+            }
         }
         let given = ViewText.hasStar(tree) ? plan.description.columns.map(\.name) : nil
         let mark = context.planner.dialectMark(forView: try SQLText(whole))
