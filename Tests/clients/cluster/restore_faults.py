@@ -60,6 +60,14 @@ def archived():
     return str(moment)
 
 
+def question(output):
+    """All that is printed up to the prompt, which ends no line."""
+    text = ""
+    while not text.endswith("to go on: ") and (character := output.read(1)):
+        text += character
+    return text
+
+
 def states():
     return [home["state"] for home in cluster.status()["homes"]]
 
@@ -227,6 +235,8 @@ with cluster:
     def _():
         """an answer does not hold for a history that has begun since the question, which names dropped roles"""
         connect().execute("CREATE USER gone; GRANT SELECT ON ledger TO gone")
+        # The archive knows the time of a change to users only to about a second.
+        archived()
         words = url, "--tenant", "default", "--database", "leibrix", "--to"
         moment = archived()
         connect().execute("REVOKE SELECT ON ledger FROM gone; DROP USER gone")
@@ -235,7 +245,7 @@ with cluster:
         pipes = {"stdin": terminal, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         with subprocess.Popen(command, cwd=folder, text=True, **pipes) as slow:
             try:
-                assert any("the cluster lacks: gone" in line for line in slow.stdout)
+                assert "the cluster lacks: gone" in (asked := question(slow.stdout)), asked
                 restore(*words, archived(), "--yes")
                 write()
                 wanted = ledger()

@@ -392,6 +392,7 @@ with running:
         server.execute(iceberg("whole", "SELECT * FROM stock"))
         source.execute("ALTER TABLE stock ADD extra int")
         server.reports("sink", "whole", "RUNNING", 'new column "extra"')
+        server.reports("sink", "following", "RUNNING")  # It is created anew with the column.
         server.run("ALTER SINK narrow PAUSE;\nALTER SINK following PAUSE")
         source.execute("ALTER TABLE stock DROP extra; DELETE FROM stock WHERE id = 9")
         server.reports("mirror", "stock", "RETRYING", "wait for sink following")
