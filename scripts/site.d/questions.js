@@ -8,7 +8,9 @@
   const post = Worker.prototype.postMessage;
   Worker.prototype.postMessage = function (message, ...rest) {
     if (message?.type === QUERY) {
-      const words = message.data.split(/\s+/).filter((word) => word && !FILLERS.test(word));
+      // The dashes of a flag would exclude its name.
+      const text = message.data.replace(/(^|\s)--/g, "$1");
+      const words = text.split(/\s+/).filter((word) => word && !FILLERS.test(word));
       if (words.length > 0) message = { ...message, data: words.map(stem).join(" ") };
     }
     return post.call(this, message, ...rest);

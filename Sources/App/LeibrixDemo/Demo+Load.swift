@@ -17,7 +17,7 @@ extension Demo {
             let options = Self.options[table] ?? "refresh = '10s'"
             try client.run("CREATE DATASET \(table) FROM lake.\(TPCHLake.namespace).\(table) WITH (\(options))")
         }
-        try awaitReady(client, progress)
+        try awaitReady(client, progress, existing: known)
         let seconds = Double(Clock.system.monotonicNanos() - start) / 1e9
         let (rows, bytes) = try resident(client)
         progress.line("\n\(grouped(rows)) rows READY in \(decimal(seconds, 1)) s, \(Quantity.text(bytes: bytes)) resident.\n")
@@ -29,9 +29,12 @@ extension Demo {
     }
 
     /// Until every dataset holds at least its table's rows (more, once somebody has appended), or one has failed.
-    private func awaitReady(_ client: DemoClient, _ progress: DemoProgress) throws(LeibrixError) {
+    /// Of the `existing` ones a user may have kept fewer rows, so each is also ready once a refresh of it has ended.
+    private func awaitReady(_ client: DemoClient, _ progress: DemoProgress, existing: Set<String>) throws(LeibrixError)
+    {
         let wanted = try lake.rows()
         var finished: Set<String> = []
+        var refreshed: Set<String> = []
         while true {
             let states = try client.rows(
                 "SELECT dataset, state, count(*), coalesce(sum(rows), 0)::BIGINT, max(reason) FROM leibrix.epochs GROUP BY ALL")
@@ -45,7 +48,14 @@ extension Demo {
                     throw LeibrixError(.notReady, "dataset \(dataset) did not load: \(reason)", hint: "SELECT * FROM leibrix.loads tells more.")
                 }
             }
-            for table in TPCHLake.tables where !finished.contains(table) && (ready[table] ?? -1) >= wanted[table] ?? 0 {
+            for table in TPCHLake.tables where !finished.contains(table) {
+                guard refreshed.contains(table) || (ready[table] ?? -1) >= wanted[table] ?? 0 else {
+                    if loading == 0, existing.contains(table) {
+                        try client.run("REFRESH DATASET \(table)")
+                        refreshed.insert(table)
+                    }
+                    continue
+                }
                 finished.insert(table)
                 progress.line("  \(padRight(table, 9)) \(padLeft(grouped(ready[table] ?? 0), 12)) rows  READY")
             }

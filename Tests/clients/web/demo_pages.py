@@ -66,12 +66,26 @@ with sync_playwright() as playwright:
         for part in epochs.get_by_role("heading"), epochs.get_by_role("button", name="Drop"):
             expect(part).to_be_in_viewport(ratio=0.99)
 
+    port = re.search(r"Serving on 127.0.0.1:(\d+)", log.read_text())[1]
+    for sql in "ALTER DATASET orders SET (retain = '1 year')", "REFRESH DATASET orders":
+        subprocess.run([program, "sql", f"postgresql://admin@127.0.0.1:{port}/leibrix", "-c", sql], check=True)
+
     @checked
     def ending():
         """no script failed, and the demo ends well while its stream is fed"""
         equal(problems, [])
         demo.terminate()
         equal(demo.wait(), 0)
+
+    @checked
+    def fewer_rows():
+        """it starts again although a dataset now retains fewer rows, and its status says that answers differ"""
+        global demo
+        demo = subprocess.Popen(command, stdout=log.open("w"), stderr=subprocess.STDOUT)
+        until(http_port, 600)
+        demo.terminate()
+        equal(demo.wait(), 1)
+        assert re.search(r"orders +2,\d{3} rows  READY", log.read_text()), log.read_text()[:1000]
 
 
 done()

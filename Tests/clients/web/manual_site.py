@@ -35,6 +35,7 @@ QUESTIONS = {
     "how do I restore a cluster from backup": "operate/troubleshooting",
     "replication slot is growing": "operate/troubleshooting",
     "idle tenants use too much memory": "operate/troubleshooting",
+    "--jdbc-drivers": "reference/configuration",
 }
 
 
