@@ -34,6 +34,9 @@ enum ArchiveLimits {
     static let entriesPerBase = 600
     /// How long closing waits for the last upload. The next start uploads what is left.
     static let closeMS = 5_000
+    /// How long opening waits for the bucket, and how long where writes are refused until it has answered.
+    static let openMS: Int = 3_000
+    static let reopenMS: Int = 10_000
     /// Of one round, where workers compete for the number of the definitions.
     static let publishAttemptsMax = 5
     /// After a load that failed, a follower waits so many polls.

@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 import threading
@@ -17,7 +18,7 @@ import time
 import check
 import cloud
 from check import allow_earlier_releases, done, equal
-from own_cluster import failure, get, one, until, with_clock
+from own_cluster import failure, get, one, tenant_process, until, with_clock
 from own_server import Server, refusal
 
 # isort: split
@@ -209,6 +210,59 @@ def stop_before_first_upload():
     refused("ends at", "restore", url, "--data", "copy/data", "--to", moment)
 
 
+def heads(tenant):
+    """Whether each of the tenant's databases is closed, as the archive says."""
+    paths = glob.glob(f"{folder}/archive/databases/{tenant.encode().hex()}/*/head")
+    return [json.loads(pathlib.Path(path).read_text())["closed"] for path in paths]
+
+
+@checked
+def closed_head():
+    """after a shutdown no write is taken until the archive knows of the start, but after a crash it is"""
+    server = primary("main")
+    execute(server, "CREATE TABLE t AS SELECT 1 AS n", "CREATE SOURCE s (n int)")
+    stop(server)
+    equal(heads("default"), [True])
+    os.rename(f"{folder}/archive", f"{folder}/away")
+    server = primary("main")
+    for sql in "INSERT INTO t VALUES (2)", "INSERT INTO s VALUES (2)", "CREATE SOURCE u (n int)", "CREATE USER late":
+        assert "until it has reached its log archive" in str(refusal(server, sql))
+    equal(one(server, "TABLE t"), 1)
+    os.rename(f"{folder}/away", f"{folder}/archive")
+    until(lambda: not failure(server.execute, "INSERT INTO t VALUES (2)"))
+    equal(heads("default"), [False])
+    server.execute("INSERT INTO s VALUES (2)")
+    server.process.kill()
+    server.process.wait()
+    os.rename(f"{folder}/archive", f"{folder}/away")
+    primary("main").execute("INSERT INTO t VALUES (3)")
+
+
+@checked
+def promotion_after_resume():
+    """a promotion has the commit of a tenant that has just resumed, and fails while a database cannot hand over"""
+    server = primary("main", interval="1s")
+    with server.tenant("acme", "auto_suspend = '100ms'") as own:
+        own.execute("CREATE TABLE t AS SELECT 1 AS n")
+    follower = serve("follower", "--follow", url, "--archive-interval", "1s")
+    until(lambda: one(server, "SELECT state FROM leibrix.tenants WHERE name = 'acme'") == "suspended")
+    equal(heads("acme"), [True])
+    own = server.connect("acme")
+    own.execute("INSERT INTO t VALUES (2)")
+    pid = tenant_process(server.process.pid, "acme")
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        equal(heads("acme"), [False])
+        assert "last commits of tenant acme" in str(refusal(follower, "SELECT pg_promote()"))
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    equal(one(follower, "SELECT pg_promote()"), True)
+    ready = pathlib.Path(follower.folder, "ready")
+    until(lambda: "archive.promoted" in pathlib.Path(follower.folder, "log").read_text() and ready.exists())
+    follower.port = int(json.loads(ready.read_text())["pg"].split(":")[-1])
+    equal(one(follower.connect("acme"), "SELECT sum(n) FROM t"), 3)
+
+
 @checked
 def damage_after_kill():
     """a damaged table's commits wait in the log for its file, and lost commits of definitions stop the start"""
@@ -298,9 +352,10 @@ def late_mount():
     os.rename(f"{folder}/archive", f"{folder}/volume")
     os.mkdir(f"{folder}/archive")
     server = primary("main")
-    server.execute("INSERT INTO t VALUES (2)")
     until(lambda: one(server, "SELECT bool_and(coalesce(error LIKE '%has no owner%', false)) FROM leibrix.archive"))
     os.rename(f"{folder}/volume", f"{folder}/archive")
+    settle(server)
+    server.execute("INSERT INTO t VALUES (2)")
     settle(server)
     equal(one(restored(url, "copy"), "SELECT sum(n) FROM t"), 3)
 

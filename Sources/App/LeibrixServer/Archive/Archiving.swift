@@ -158,6 +158,7 @@ package final class Archiving: Sendable {
                 source, bucket, ownership, settings.options, statuses.add(nil, isFollower: false),
                 directory: store is WorkerStore ? nil : directory)
             control.withLock { $0 = made }
+            made.openHead()
         }
         let made = ArchiveKeeper(parts, self, follower: store as? FollowerStore)
         keeper.withLock { $0 = made }
@@ -185,7 +186,7 @@ package final class Archiving: Sendable {
                     detail: "The primary has not been fenced.", hint: error.hint)
             }
             let ownership = Ownership(bucket, name: try OwnerName.of(directory))
-            let warning = try ArchiveRestore(bucket).takeOver(as: ownership, awaiting: settings.options)
+            let warning = try ArchiveRestore(bucket).promote(ownership, awaiting: settings.options)
             try DirectoryRole.promoting.assign(to: directory)
             isPromoted = true
             return warning

@@ -70,6 +70,9 @@ final class DatabaseArchiving: Sendable {
         mirrors?.suspend(LeibrixError(.objectInUse, "mirrors do not run on this server", hint: hint, sqlState: "55000"))
     }
 
+    /// See `DatabaseUploader.becameHome`.
+    func becameHome() { uploader?.becameHome() }
+
     /// Whether it may be closed for being idle.
     var isSettled: Bool { uploader?.isSettled ?? true }
 

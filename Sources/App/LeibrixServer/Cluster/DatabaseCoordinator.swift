@@ -22,14 +22,16 @@ final class DatabaseCoordinator: ClusterCoordinator {
     private let freshness = Lock<ReplicaFreshness?>(nil)
     private let follower = Lock<Ticker?>(nil)
     private let pool = BlockingPool(name: "definitions", threads: 4)
+    private let archive: DatabaseArchiving
 
     init(
-        _ place: TenantPlace, _ homes: HomeKeeper, _ copy: HomeCopy, _ tables: TableEngine,
+        _ place: TenantPlace, _ homes: HomeKeeper, _ copy: HomeCopy, _ archive: DatabaseArchiving,
         _ configuration: Configuration
     ) {
         (tenant, self.homes, self.copy, settings) = (place.tenant, homes, copy, configuration.cluster)
         isArchived = configuration.integrations.archive.url != nil
-        views = place.database == nil ? SharedViews(copy, tables) : nil
+        views = place.database == nil ? SharedViews(copy, archive.tables) : nil
+        self.archive = archive
     }
 
     /// Once the first database's relations are attached. Blocks.
@@ -66,6 +68,7 @@ final class DatabaseCoordinator: ClusterCoordinator {
     /// Makes this worker the tenant's home, or throws. Blocks.
     func claimHome() throws(LeibrixError) {
         guard !copy.isClaimed else { return }
+        defer { archive.becameHome() }
         guard let views else {
             let stored = try copy.readUnclaimed()
             guard try stored.record?.sharedCatalog().isEmpty ?? true else {

@@ -76,9 +76,9 @@ package final class TenantParts: Sendable {
         tableOptions.borrowDiskSpace = { DiskReserve(directory).borrow() }
         archive = try DatabaseArchiving(tenant, name, configuration, tableOptions, home: storage.home)
         tables = archive.tables
-        coordinator = cluster.flatMap { [tables] homes in
+        coordinator = cluster.flatMap { [archive] homes in
             let place = TenantPlace(tenant.name, database: name)
-            return storage.home.map { DatabaseCoordinator(place, homes, $0, tables, configuration) }
+            return storage.home.map { DatabaseCoordinator(place, homes, $0, archive, configuration) }
         }
         let definitions: any ControlStore = try Self.streamDefinitions(storage, principals, coordinator)
         let engine = try Self.open(Self.engine(tenant, name, configuration, directory))
@@ -111,7 +111,7 @@ package final class TenantParts: Sendable {
         let local = LocalState(tenant.name, datasets, relations, tables, streams, principals, coordinator)
         replicas = name == nil ? cluster.map { ReplicaService(local, $0, role: storage.replicaRole) } : nil
         sql = try SQLServer(
-            Self.sql(tenant, name, configuration, coordinator, replicas, description.signals), engine: engine,
+            Self.sql(tenant, name, configuration, coordinator, replicas, description.signals, tables), engine: engine,
             principals: principals,
             datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards) : nil, tables: tables,
             streams: streams, metrics: metrics,
@@ -335,7 +335,7 @@ package final class TenantParts: Sendable {
 
     private static func sql(
         _ tenant: TenantRecord, _ name: String?, _ configuration: Configuration, _ cluster: DatabaseCoordinator?,
-        _ replicas: ReplicaService?, _ signals: (any SessionSignals)?
+        _ replicas: ReplicaService?, _ signals: (any SessionSignals)?, _ tables: TableEngine
     ) -> SQLServerConfiguration {
         var sql = SQLServerConfiguration()
         if let name { sql.database = name }
@@ -345,7 +345,9 @@ package final class TenantParts: Sendable {
         (sql.cluster, sql.signals) = (cluster, signals)
         (sql.replicas, sql.isReplica) = (replicas, replicas != nil && cluster == nil)
         sql.follower = configuration.integrations.archive.running?.followerControl(tenant, name)
-        if let archiving = configuration.integrations.archive.running { sql.fence = { archiving.fence } }
+        if let archiving = configuration.integrations.archive.running {
+            sql.fence = { [weak tables] in archiving.fence ?? tables?.writePause }
+        }
         sql.connectionsMax = configuration.maxConnections
         sql.queueMax = configuration.features.queuedStatementsMax
         sql.executorsMax = configuration.features.executorsMax

@@ -46,7 +46,8 @@ package struct SessionSettings: Sendable {
     /// The value of a known or made-up setting; nil if there is none of this name.
     package func value(_ name: String) -> String? {
         if defaults.isFollower, name == "transaction_read_only" { return "on" }
-        if defaults.fence?() != nil, name.hasSuffix("transaction_read_only") { return "on" }
+        // Not for a refusal that passes: sessions keep what they derive from this.
+        if defaults.fence?()?.code == .readOnlyTransaction, name.hasSuffix("transaction_read_only") { return "on" }
         if let value = layers.local[name] ?? layers.session[name] ?? started[name] {
             let isForged =
                 name == TokenIdentity.settingName && value != tokenClaims && !value.isEmpty && !claims.allowsSetting

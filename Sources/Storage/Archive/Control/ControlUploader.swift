@@ -74,6 +74,17 @@ package final class ControlUploader: Sendable {
         tickers.withLock { $0 = made }
     }
 
+    /// Before clients come: a promotion would take the closed head of the last shutdown for this server's answer.
+    /// Waits for the bucket only so long.
+    package func openHead() {
+        let done = Doorbell()
+        BlockingPool(name: "archive-start", threads: 1).start { [self] in
+            round()
+            done.ring()
+        }
+        done.wait(milliseconds: ArchiveLimits.openMS)
+    }
+
     /// A last round, which is waited for only so long.
     package func close() {
         guard !tickers.withLock({ exchange(&$0, with: []) }).isEmpty, status.figures.failures == 0 else { return }

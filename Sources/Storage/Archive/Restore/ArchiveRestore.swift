@@ -126,8 +126,31 @@ package struct ArchiveRestore {
         -> LeibrixError?
     {
         let epoch = try ownership.takeOver()
+        guard let pace else { return try fence(epoch: epoch, isComplete: true) }
+        guard try awaitAnswer(pace) else { return try fence(epoch: epoch, isComplete: false) }
+        return try fence(epoch: epoch, isComplete: try awaitDatabases(pace).isEmpty)
+    }
+
+    /// As `takeOver`, but throws if the primary has answered and a database's last commits are missing: that primary
+    /// can still upload them. Blocks.
+    package func promote(_ ownership: Ownership, awaiting pace: ArchiveOptions) throws(LeibrixError) -> LeibrixError? {
+        let epoch: Int = try ownership.takeOver()
+        guard try awaitAnswer(pace) else { return try fence(epoch: epoch, isComplete: false) }
+        let missing: [DatabaseName] = try awaitDatabases(pace)
+        guard let first = missing.first else { return try fence(epoch: epoch, isComplete: true) }
+        throw LeibrixError(
+            .objectInUse,
+            "the follower was not promoted: the primary has not uploaded the last commits of \(first.description)"
+                + (missing.count > 1 ? " and \(missing.count - 1) more" : ""),
+            detail: "The primary is fenced, and goes on trying while it runs.",
+            hint: "See leibrix.archive there, and run pg_promote() again. "
+                + "To go on without those commits, use leibrix restore --take-over.")
+    }
+
+    /// Ends the previous owner's turn. Returns a warning unless the archive `isComplete`.
+    private func fence(epoch: Int, isComplete: Bool) throws(LeibrixError) -> LeibrixError? {
         var warning: LeibrixError?
-        if let pace, try !awaitHandover(pace) {
+        if !isComplete {
             Log.warning("archive.handover", .text("error", "the primary has not uploaded its last commits in time"))
             let last = try Head.read(ControlSeries.folder, bucket).map(\.micros).flatMap { $0 > 0 ? timeText($0) : nil }
             warning = LeibrixError(
@@ -150,21 +173,27 @@ package struct ArchiveRestore {
     }
 
     /// A primary that finds another owner takes no more writes, uploads the rest, and closes its heads.
-    private func awaitHandover(_ pace: ArchiveOptions) throws(LeibrixError) -> Bool {
-        guard try awaitClosing([ControlSeries.folder], milliseconds: pace.handoverMS, pace) else { return false }
-        let folders = try control.latest()?.databases.map(\.folder) ?? []
-        return try awaitClosing(folders, milliseconds: ArchiveLimits.handoverMS, pace)
+    private func awaitAnswer(_ pace: ArchiveOptions) throws(LeibrixError) -> Bool {
+        let end: UInt64 = Clock.system.monotonicNanos() + UInt64(pace.handoverMS) * 1_000_000
+        return try awaitClosing(ControlSeries.folder, untilNanos: end, pace)
     }
 
-    private func awaitClosing(_ folders: [String], milliseconds: Int, _ pace: ArchiveOptions) throws(LeibrixError)
+    /// Returns those whose heads are still open.
+    private func awaitDatabases(_ pace: ArchiveOptions) throws(LeibrixError) -> [DatabaseName] {
+        let end: UInt64 = Clock.system.monotonicNanos() + UInt64(ArchiveLimits.handoverMS) * 1_000_000
+        var open: [DatabaseName] = []
+        for name in try control.latest()?.databases ?? [] {
+            if try !awaitClosing(name.folder, untilNanos: end, pace) { open.append(name) }
+        }
+        return open
+    }
+
+    private func awaitClosing(_ folder: String, untilNanos end: UInt64, _ pace: ArchiveOptions) throws(LeibrixError)
         -> Bool
     {
-        let end = Clock.system.monotonicNanos() + UInt64(milliseconds) * 1_000_000
-        for folder in folders {
-            while try Head.read(folder, bucket)?.isClosed == false {
-                guard Clock.system.monotonicNanos() < end else { return false }
-                Pause.milliseconds(min(pace.pollMS, 250))
-            }
+        while try Head.read(folder, bucket)?.isClosed == false {
+            guard Clock.system.monotonicNanos() < end else { return false }
+            Pause.milliseconds(min(pace.pollMS, 250))
         }
         return true
     }

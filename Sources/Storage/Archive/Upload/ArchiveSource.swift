@@ -54,6 +54,7 @@ final class ArchiveSource: Sendable {
     private let views = ComputableViews()
     /// Locked while a checkpoint is made.
     private let isClosing = Lock(false)
+    private let hasEndedWrites = Lock(false)
 
     init(_ tables: TableExport) { self.tables = tables }
 
@@ -85,9 +86,20 @@ final class ArchiveSource: Sendable {
 
     /// No commit and no row of a source is accepted after this, and those before it are durable. Blocks.
     func endWrites(_ reason: LeibrixError) {
+        hasEndedWrites.withLock { $0 = true }
         // A log that has failed has acknowledged nothing beyond what is durable.
         if let host = host.withLock({ $0 }) { try? StreamExport.endWrites(of: host, reason) }
         try? tables.endWrites(reason)
+    }
+
+    /// Commits and rows of sources fail with `reason` until this is called with nil.
+    func pauseWrites(_ reason: LeibrixError?) {
+        let host: StreamHost? = host.withLock { $0 }
+        hasEndedWrites.withLock { hasEnded in
+            guard !hasEnded else { return }
+            tables.pauseWrites(reason)
+            if let host { StreamExport.pauseWrites(of: host, reason) }
+        }
     }
 
     func stopSources() { if let host = host.withLock({ $0 }) { StreamExport.stopSources(of: host) } }

@@ -10,7 +10,12 @@ package final class DatabaseUploader: Sendable {
         var tickers: [Ticker] = []
         var isClosing = false
         var isClosed = false
-        var hasTriedRound: Bool = false
+        /// The head is known to be open.
+        var isHeadOpen: Bool = false
+        /// From when the marker is durable until the last round is no longer waited for. After that the database may be
+        /// opened again, and a late round must leave its head open.
+        var mayCloseHead: Bool = false
+        var hasHandedOver: Bool = false
         var isFenced = false
         var didFence: Callback<@Sendable () -> Void>?
         /// nil while objects are being deleted.
@@ -24,6 +29,7 @@ package final class DatabaseUploader: Sendable {
     private let source: ArchiveSource
     private let chunks: ChunkWriter
     private let status: ArchiveStatus
+    private let marker: ClosedMarker
     private let writer: Lock<SeriesWriter>
     private let control = Lock(Control())
     private let background = BlockingPool(name: "archive-work", threads: 2)
@@ -35,6 +41,7 @@ package final class DatabaseUploader: Sendable {
         _ options: ArchiveOptions, _ status: ArchiveStatus
     ) {
         guard let tables = TableExport(engine) else { return nil }
+        marker = ClosedMarker(tables.disk, directory: tables.folder)
         let series = Series(bucket, name)
         let (source, chunks) = (ArchiveSource(tables), ChunkWriter(series))
         (self.ownership, self.home, self.options) = (ownership, home, options)
@@ -45,10 +52,10 @@ package final class DatabaseUploader: Sendable {
         try? status.attempt { () throws(LeibrixError) in try source.pinFirstCheckpoint() }
     }
 
-    /// Once the streams are open, before they start. `didFence` is called once the server is fenced. Blocks on the disk.
+    /// Once the streams are open, before they start. `didFence` is called once the server is fenced. Blocks.
     package func start(streams: StreamHost?, didFence: @escaping @Sendable () -> Void) {
         control.withLock { $0.didFence = Callback(didFence) }
-        prepare(streams: streams)
+        if prepare(streams: streams) { background.start { [self] in round() } }
         let tickers = [
             Ticker(name: "archive", milliseconds: options.intervalMS) { [weak self] in self?.round() },
             Ticker(name: "archive-limit", milliseconds: options.watchMS) { [weak self] in self?.watch() },
@@ -56,12 +63,57 @@ package final class DatabaseUploader: Sendable {
         control.withLock { $0.tickers = tickers }
     }
 
-    /// `start` without the threads, for a caller that runs the rounds itself.
-    func prepare(streams: StreamHost?) {
+    /// `start` without the threads, for a caller that runs the rounds itself. Returns whether the first round is
+    /// urgent: a series that has a head and no entry cannot be restored.
+    @discardableResult
+    func prepare(streams: StreamHost?) -> Bool {
         source.add(streams)
         source.sampleDefinitions()
         try? status.attempt { () throws(LeibrixError) in _ = try source.firstCapture() }
+        let isNew: Bool = awaitOpenHead()
         stopIfFenced()
+        return isNew
+    }
+
+    /// When a worker's blank copy has become the database's home, before its first commit. Blocks.
+    package func becameHome() {
+        if awaitOpenHead() { background.start { [self] in round() } }
+    }
+
+    /// Waits for the bucket only so long. After that, writes are refused while the head may be closed.
+    /// Returns whether the series has no entry yet.
+    private func awaitOpenHead() -> Bool {
+        guard home?.isClaimed ?? true, ownership.fence == nil else { return false }
+        let mayBeClosed: Bool = marker.exists
+        if mayBeClosed { source.pauseWrites(.archiveIsClosed) }
+        let done = Doorbell()
+        let isNew = Lock(false)
+        background.start { [self] in
+            writer.withLock { writer in
+                // A failure is the first round's to report.
+                let result: Bool = (try? openHead(&writer)) ?? false
+                isNew.withLock { $0 = result }
+            }
+            done.ring()
+        }
+        done.wait(milliseconds: mayBeClosed ? ArchiveLimits.reopenMS : ArchiveLimits.openMS)
+        return isNew.withLock { $0 }
+    }
+
+    private func openHead(_ writer: inout SeriesWriter) throws(LeibrixError) -> Bool {
+        guard !control.withLock({ $0.isHeadOpen }) else { return false }
+        let isNew: Bool = try writer.openHead()
+        control.withLock { $0.isHeadOpen = true }
+        source.pauseWrites(nil)
+        // A marker that stays only makes the next start wait for the bucket.
+        if !control.withLock({ $0.isClosing }) { try? marker.remove() }
+        return isNew
+    }
+
+    /// Without the marker the head stays open, which promises nothing.
+    private func allowClosingHead() {
+        guard home?.isClaimed ?? true, ownership.fence == nil, (try? marker.write()) != nil else { return }
+        control.withLock { $0.mayCloseHead = true }
     }
 
     /// Whether closing now would leave nothing behind.
@@ -75,8 +127,11 @@ package final class DatabaseUploader: Sendable {
     package func finish() throws(LeibrixError) {
         let done = Doorbell()
         let isUploaded = Lock(false)
+        allowClosingHead()
         background.start { [self] in
             round(closing: true)
+            // If the drop fails after all, the next round opens the head again.
+            control.withLock { ($0.isHeadOpen, $0.mayCloseHead) = (false, false) }
             isUploaded.withLock { $0 = status.figures.failures == 0 }
             done.ring()
         }
@@ -94,19 +149,19 @@ package final class DatabaseUploader: Sendable {
             control.tickers = []
         }
         source.stopCheckpoints()
+        if status.figures.failures == 0 { allowClosingHead() }
     }
 
     /// After the engines have closed: a last round, which is waited for only so long.
     package func close(staysClosed: Bool) {
-        let (wasClosed, hasTriedRound) = control.withLock { (exchange(&$0.isClosed, with: true), $0.hasTriedRound) }
-        // Until a first round, the head of the last shutdown claims that the archive has all later commits.
-        guard !wasClosed, status.figures.failures == 0 || !hasTriedRound else { return }
+        guard !control.withLock({ exchange(&$0.isClosed, with: true) }), status.figures.failures == 0 else { return }
         let done = Doorbell()
         background.start { [self] in
             round(closing: staysClosed)
             done.ring()
         }
         ownership.awaitLastUpload(done)
+        control.withLock { $0.mayCloseHead = false }
     }
 
     func round(closing staysClosed: Bool? = nil) {
@@ -114,22 +169,31 @@ package final class DatabaseUploader: Sendable {
         status.update { $0.isIdle = false }
         writer.withLock { writer in
             guard staysClosed != nil || !control.withLock({ $0.isClosing }) else { return }
-            try? status.attempt { () throws(LeibrixError) in try writer.round(closing: staysClosed) }
-            control.withLock { $0.hasTriedRound = true }
+            try? status.attempt { () throws(LeibrixError) in
+                _ = try openHead(&writer)
+                try writer.round(closing: staysClosed) { control.withLock { $0.mayCloseHead } }
+            }
         }
         stopIfFenced()
     }
 
     /// Clients must not be told of commits that the new primary will never have.
     private func stopIfFenced() {
-        guard let fence = ownership.fence, !control.withLock({ exchange(&$0.isFenced, with: true) }) else { return }
+        guard let fence = ownership.fence, !control.withLock({ $0.hasHandedOver }) else { return }
+        let isFirst: Bool = !control.withLock { exchange(&$0.isFenced, with: true) }
         source.endWrites(fence)
         do throws(LeibrixError) {
             try writer.withLock { (writer) throws(LeibrixError) in
-                if ownership.handoverEpoch != nil { try writer.handOver() }
+                guard let epoch = ownership.handoverEpoch, !control.withLock({ $0.hasHandedOver }) else { return }
+                try writer.handOver(epoch: epoch)
             }
-        } catch { Log.warning("archive.handover", status.subject, .text("error", error.description)) }
-        source.release()
+            control.withLock { $0.hasHandedOver = true }
+            source.release()
+        } catch {
+            // The promotion waits for it, so each round tries again.
+            if isFirst { Log.warning("archive.handover", status.subject, .text("error", error.description)) }
+        }
+        guard isFirst else { return }
         status.update { $0.isFenced = true }
         source.stopSources()
         control.withLock { $0.didFence.take() }?.call()
@@ -160,5 +224,14 @@ package final class DatabaseUploader: Sendable {
             }
         } catch { Log.warning("archive.expire", status.subject, .text("error", error.description)) }
         control.withLock { $0.expiryMicros = now + options.baseMicros }
+    }
+}
+
+extension LeibrixError {
+    fileprivate static var archiveIsClosed: LeibrixError {
+        LeibrixError(
+            .notReady, "the database takes no writes until it has reached its log archive",
+            detail: "The archive says that it has all commits since the last shutdown or suspension.",
+            hint: "See the error in leibrix.archive. To write without the archive, restart without archive.url.")
     }
 }

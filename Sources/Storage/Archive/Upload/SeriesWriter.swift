@@ -53,6 +53,10 @@ struct SeriesWriter: Sendable {
     /// The archive has the streams' definitions up to this time.
     private var notesMicros: Int64 = 0
     private var heartbeatMicros: Int64 = 0
+    /// The head is open on this writer's behalf, or may be, so a promotion waits for its last commits.
+    private var ownsOpenHead: Bool = false
+    /// Set while the last commits are uploaded for a server that has taken over.
+    private var handoverEpoch: Int?
 
     init(
         _ series: Series, _ source: ArchiveSource, _ chunks: ChunkWriter, _ ownership: Ownership,
@@ -66,11 +70,31 @@ struct SeriesWriter: Sendable {
     /// Returns the owner's epoch; throws unless this process is the one to write.
     private func confirm() throws(LeibrixError) -> Int {
         try home?.confirmPrimary()
+        if let handoverEpoch { return handoverEpoch }
         return try ownership.confirm()
     }
 
-    /// Uploads all that is durable now. `closing` is the last round's `Head.staysClosed`. Blocks.
-    mutating func round(closing staysClosed: Bool? = nil) throws(LeibrixError) {
+    /// Makes the head say that commits may follow. No head and a closed one both vouch for all later times.
+    /// Returns whether the series has no entry yet. Blocks.
+    mutating func openHead() throws(LeibrixError) -> Bool {
+        _ = try confirm()
+        let series: Series = series
+        var head: Head? = try unlessDamaged { () throws(LeibrixError) in try series.head() }
+        ownsOpenHead = true
+        if head == nil, try series.last() == nil { head = Head(next: 1, micros: 0, isClosed: true) }
+        guard var head else { return false }
+        if head.isClosed {
+            (head.isClosed, head.staysClosed) = (false, false)
+            try head.write(series.folder, series.bucket)
+            // A promotion claims the archive and then reads the heads, so one of the two sees the other's write.
+            _ = try confirm()
+        }
+        return head.next == 1
+    }
+
+    /// Uploads all that is durable now. `closing` is the last round's `Head.staysClosed`. That round closes the head
+    /// if `mayClose` holds once all is uploaded. Blocks.
+    mutating func round(closing staysClosed: Bool?, mayClose: () -> Bool) throws(LeibrixError) {
         if let fence = ownership.fence { throw fence }
         if !source.isHeld { (next, timeline) = (nil, nil) }
         var entry = if let known = next.take() { known } else { try resume() }
@@ -86,7 +110,7 @@ struct SeriesWriter: Sendable {
         if staysClosed == nil { try maintain(&entry, moment) }
         if isHeartbeatDue {
             var head = Head(next: entry.number, micros: moment.begunMicros)
-            (head.isClosed, head.staysClosed) = (staysClosed != nil, staysClosed == true)
+            if let staysClosed, mayClose() { (head.isClosed, head.staysClosed) = (true, staysClosed) }
             try head.write(series.folder, series.bucket)
             heartbeatMicros = moment.begunMicros
         }
@@ -100,10 +124,12 @@ struct SeriesWriter: Sendable {
 
     /// For a server that is being promoted: uploads the last commits, unless that one has stopped waiting and has
     /// fenced the series. No commit may follow. Blocks.
-    mutating func handOver() throws(LeibrixError) {
-        try home?.confirmPrimary()
-        guard source.isHeld, let last = try series.last(), isOfTimeline(last) else { return }
-        var entry = last.successor
+    mutating func handOver(epoch: Int) throws(LeibrixError) {
+        guard ownsOpenHead, try series.last()?.epoch ?? epoch <= epoch else { return }
+        handoverEpoch = epoch
+        defer { handoverEpoch = nil }
+        if !source.isHeld { timeline = nil }
+        var entry: Entry = try resume()
         let moment = try source.moment()
         try upload(to: moment, &entry)
         try Head(next: entry.number, micros: moment.begunMicros, isClosed: true).write(series.folder, series.bucket)
@@ -130,6 +156,7 @@ struct SeriesWriter: Sendable {
     private mutating func resume() throws(LeibrixError) -> Entry {
         let last = try series.last()
         let epoch = try confirm()
+        if let last, last.epoch > epoch, let fence = ownership.fence { throw fence }
         sentNotes = nil
         if let last, isOfTimeline(last) {
             try published(last)
@@ -137,17 +164,10 @@ struct SeriesWriter: Sendable {
         }
         if let last { try requireOwn(last, epoch: epoch) }
         predecessor = last?.process
-        // Readers then know that there is something to wait for.
-        if last == nil { try Head(next: 1, micros: 0).write(series.folder, series.bucket) }
+        _ = try openHead()
         try series.bucket.write(series.markerName, [])
         let (series, mark) = (series, try series.bases().last)
-        var head = try unlessDamaged { () throws(LeibrixError) in try series.head() }
-        if head?.isClosed == true {
-            // A closed head vouches for all later times, and the first base may take long, or fail.
-            head?.isClosed = false
-            head?.staysClosed = false
-            try head?.write(series.folder, series.bucket)
-        }
+        let head = try unlessDamaged { () throws(LeibrixError) in try series.head() }
         chunks.rebase(
             on: try unlessDamaged { () throws(LeibrixError) -> Entry? in
                 guard let mark else { return nil }

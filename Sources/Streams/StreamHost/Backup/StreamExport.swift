@@ -41,6 +41,11 @@ package struct StreamExport: Sendable {
         try host.waitForLog(end)
     }
 
+    /// Sources refuse rows with `reason` until this is called with nil. Not after `endWrites`, which that would undo.
+    package static func pauseWrites(of host: StreamHost, _ reason: LeibrixError?) {
+        host.state.withLock { $0.refusal = reason }
+    }
+
     /// Ends the connectors of sources. Blocks for as long as their systems take.
     package static func stopSources(of host: StreamHost) { host.stopRunners() }
 

@@ -91,6 +91,8 @@ public final class TableEngine: Sendable {
     private let openedDurability = Lock<Durability?>(nil)
     private let refusal = Lock<LeibrixError?>(nil)
     private let isRefusing = Atomic<Bool>(false)
+    private let pause = Lock<LeibrixError?>(nil)
+    private let isPaused = Atomic<Bool>(false)
 
     /// Opens the configured directory and recovers what was committed there. Blocks. Throws `directoryLocked`, `corruptLog`,
     /// `corruptSegment`, or what the disk says.
@@ -252,9 +254,18 @@ public final class TableEngine: Sendable {
         isRefusing.store(true, ordering: .releasing)
     }
 
+    /// While this is set, every write and commit fails with it.
+    package var writePause: LeibrixError? {
+        get { isPaused.load(ordering: .acquiring) ? pause.withLock { $0 } : nil }
+        set {
+            pause.withLock { $0 = newValue }
+            isPaused.store(newValue != nil, ordering: .releasing)
+        }
+    }
+
     func requireWritable() throws(LeibrixError) {
-        guard isRefusing.load(ordering: .acquiring) else { return }
-        if let error = refusal.withLock({ $0 }) { throw error }
+        if isRefusing.load(ordering: .acquiring), let error = refusal.withLock({ $0 }) { throw error }
+        if let writePause { throw writePause }
     }
 }
 

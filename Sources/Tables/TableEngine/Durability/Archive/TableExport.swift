@@ -33,14 +33,17 @@ package final class PinnedCheckpoint: Sendable {
 package struct TableExport: Sendable {
     private let engine: TableEngine
     private let durability: Durability
+    /// The database's own, which has its tables and its log.
+    package let folder: String
 
     /// nil for an engine without a directory.
     package init?(_ engine: TableEngine) {
-        guard let durability = engine.durability else { return nil }
-        (self.engine, self.durability) = (engine, durability)
+        guard let durability = engine.durability, let folder = engine.configuration.directory else { return nil }
+        (self.engine, self.durability, self.folder) = (engine, durability, folder)
     }
 
     package var log: WriteAheadLog { durability.log.log }
+    package var disk: any Disk { engine.configuration.disk }
     /// Where the files of checkpoints and loads are.
     private var directory: String { durability.checkpointer.directory }
 
@@ -60,6 +63,9 @@ package struct TableExport: Sendable {
         engine.commits.withLock { _ in }
         try durability.log.syncBlocking(log.status.end)
     }
+
+    /// Writes fail with `reason` until this is called with nil.
+    package func pauseWrites(_ reason: LeibrixError?) { engine.writePause = reason }
 
     /// Checkpoints leave the files of later commits alone; nil ends that.
     package func keepFiles(after commit: UInt64?) { durability.loadFiles.keep(after: commit ?? .max) }
