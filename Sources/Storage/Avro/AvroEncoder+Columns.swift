@@ -12,7 +12,7 @@ extension AvroEncoder {
                     .invalidName, "\"\(column.name)\" is not a valid Avro name",
                     hint: "Rename it with AS: letters, digits and underscores.")
             }
-            return ["name": .string(column.name), "type": ["null", schema(of: column.type)], "default": nil]
+            return ["name": .string(column.name), "type": ["null", schema(of: column.type)], "default": .null]
         }
         return ["type": "record", "name": .string(name), "namespace": "leibrix", "fields": .array(fields)]
     }

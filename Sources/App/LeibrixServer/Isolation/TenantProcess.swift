@@ -300,7 +300,8 @@ package final class TenantProcess: Sendable {
         }
         // Its report with the reason has come before the answer.
         state.withLock { if answer.isNull { $0.isSuspending = false } else { $0.isAsked = true } }
-        return answer.isNull ? nil : answer
+        if answer.isNull { return nil }
+        return answer
     }
 
     /// Blocks.

@@ -8,7 +8,7 @@ enum ManifestSchema {
     }
 
     private static func optional(_ name: String, _ id: Int, _ type: JSON) -> JSON {
-        ["name": .string(name), "type": ["null", type], "default": nil, "field-id": .integer(Int64(id))]
+        ["name": .string(name), "type": ["null", type], "default": .null, "field-id": .integer(Int64(id))]
     }
 
     /// Iceberg's maps with integer keys: an Avro array of key and value records.

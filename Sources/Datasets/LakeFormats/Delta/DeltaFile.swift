@@ -36,7 +36,7 @@ package struct DeltaFile: Sendable {
 
     /// An empty text is NULL, by the protocol.
     package func partitionValue(_ stored: String) -> JSON {
-        partitionValues?[stored].flatMap { $0 == .string("") ? nil : $0 } ?? .null
+        partitionValues?[stored].map { $0 == .string("") ? .null : $0 } ?? .null
     }
 }
 

@@ -33,7 +33,7 @@ enum Typing {
     /// Constants change their type while planning where that is exact.
     private static func fold(_ value: Value, _ from: DataType, _ to: DataType) -> Value? {
         if case .integer(let number) = value {
-            if let range = to.integerRange { return range.contains(number) ? value : nil }
+            if let range = to.integerRange { return range.contains(number) ? value : Value?.none }
             if to.base == .double || to.base == .real { return .double(Double(number)) }
             if case .decimal(let width, let scale) = to.base, abs(Int128(number)) < powerOfTen(Int(width) - Int(scale)) {
                 return .decimal(Int128(number) * powerOfTen(Int(scale)), width: width, scale: scale)
