@@ -5,11 +5,13 @@
 Without its limit each of these would run for hours, so none needs a clock.
 """
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import duckdb
 from check import check, checked, done, equal
 from own_server import Server, refusal
+from waiting import until
 
 program, folder = sys.argv[1:]
 
@@ -116,6 +118,24 @@ with Server(program, folder, "--memory", "256MB", "--threads", "1") as server:
         "SET sql_dialect = duckdb; SELECT list_reduce(list_resize([note], 3000000, note), (x, y) -> x || y) FROM t",
     ]:
         check(f"timeout: {sql[:60]}", partial(fails, f"SET statement_timeout = 100; {sql}", "57014"))
+
+    @checked
+    def _():
+        """joins are limited, and the planning of many ends at the timeout or the memory limit"""
+
+        def joins(count):
+            steps = " ".join(f"JOIN t t{i + 1} ON t{i + 1}.id = t{i}.id" for i in range(count))
+            return f"SELECT count(*) FROM t t0 {steps} WHERE t0.note = 'a'"
+
+        equal(server.execute(joins(30)).fetchone(), (1,))
+        fails(joins(257), "54001")
+        fails(f"SET statement_timeout = 300; {joins(256)}", "57014")
+        fails(joins(256), "53200")
+        with ThreadPoolExecutor() as pool:
+            planning = pool.submit(fails, joins(255), "57014")
+            cancel = "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE state = 'active' AND query LIKE %s"
+            until(lambda: server.execute(cancel, ["SELECT count(*) FROM t t0%"]).fetchall())
+            planning.result()
 
     RUN = "repeat(note, 3000000), 'a*x|a'"
     # Statistics would refute a plainer condition.

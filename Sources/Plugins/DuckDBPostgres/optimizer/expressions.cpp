@@ -2,6 +2,7 @@
 #include "guards.hpp"
 
 #include "duckdb/common/exception/conversion_exception.hpp"
+#include "duckdb/optimizer/rule/comparison_simplification.hpp"
 #include "duckdb/optimizer/rule/date_trunc_simplification.hpp"
 #include "duckdb/optimizer/rule/equal_or_null_simplification.hpp"
 #include "duckdb/optimizer/rule/timestamp_comparison.hpp"
@@ -11,6 +12,20 @@
 namespace lbx::optimizer {
 
 namespace {
+
+// DuckDB's rule takes the cast off a constant that could not be folded, so `1 < 40000::smallint` would not fail.
+class GuardedComparisonRule final : public ComparisonSimplificationRule {
+public:
+	using ComparisonSimplificationRule::ComparisonSimplificationRule;
+
+	unique_ptr<Expression> Apply(LogicalOperator &op, vector<reference<Expression>> &matched, bool &has_changed,
+	                             bool is_root) override {
+		if (matched[0].get().IsFoldable()) {
+			return nullptr;
+		}
+		return ComparisonSimplificationRule::Apply(op, matched, has_changed, is_root);
+	}
+};
 
 // DuckDB's rule computes a wrong bound from infinity, and folds a comparison that cannot hold to false even for NULL.
 class GuardedDateTruncRule final : public DateTruncSimplificationRule {
@@ -85,6 +100,8 @@ void ReplaceExpressionRules(Optimizer &optimizer, LogicalOperator &plan) {
 			rule = make_uniq<GuardedDateTruncRule>(optimizer.rewriter);
 		} else if (dynamic_cast<TimeStampComparison *>(rule.get())) {
 			rule = make_uniq<GuardedDayComparison>(optimizer.rewriter);
+		} else if (dynamic_cast<ComparisonSimplificationRule *>(rule.get())) {
+			rule = make_uniq<GuardedComparisonRule>(optimizer.rewriter);
 		}
 	}
 	// This one leaves the rewriter, and is applied only where NULL counts as false. There it makes a hash join

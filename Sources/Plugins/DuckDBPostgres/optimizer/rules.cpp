@@ -6,6 +6,7 @@
 #include "Plugins/DuckDBScan/heap.hpp"
 #include "guards.hpp"
 #include "index_keys.hpp"
+#include "many_joins.hpp"
 #include "open_parameters.hpp"
 
 #include "duckdb/main/client_config.hpp"
@@ -238,6 +239,7 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 	if (NeedsNoRules(*plan)) {
 		return;
 	}
+	ManyJoinsScope watched(input.context, *plan);
 	Optimization run{input.optimizer, plan, {}};
 	if (IsReferenceMode(input.context)) {
 		RunReferenceRules(run);
@@ -320,6 +322,7 @@ void AddOptimizerExtension(ClientContext &context, OptimizerExtension extension)
 }
 
 void RunOptimizerRule(Optimizer &optimizer, OptimizerType rule, unique_ptr<LogicalOperator> &plan) {
+	ManyJoinsScope watched(optimizer.context, *plan);
 	optimizer::Optimization run{optimizer, plan, {}};
 	optimizer::StepOf(rule).Run(run);
 }
@@ -329,6 +332,7 @@ void PushFiltersKeepingMarks(Optimizer &optimizer, unique_ptr<LogicalOperator> &
 	step.body = [](optimizer::Optimization &run) {
 		run.plan = FilterPushdown(run.optimizer, false).Rewrite(std::move(run.plan));
 	};
+	ManyJoinsScope watched(optimizer.context, *plan);
 	optimizer::Optimization run{optimizer, plan, {}};
 	step.Run(run);
 }

@@ -3,6 +3,7 @@
 #include "collations.hpp"
 #include "pending_operators.hpp"
 #include "range_bounds.hpp"
+#include "../optimizer/many_joins.hpp"
 #include "../optimizer/optimizer.hpp"
 #include "Plugins/DuckDBScan/scan.hpp"
 #include "duckdb/optimizer/optimizer.hpp"
@@ -35,7 +36,8 @@ void AttachPendingOperators(OptimizerExtensionInput &input, unique_ptr<LogicalOp
 }
 
 const Pass PASSES[] = {
-	// No other pass may see a scan without its policy.
+	{"many_joins", RefuseManyJoins, nullptr, nullptr},
+	// No pass that changes the plan may see a scan without its policy.
 	{"row_policies", ApplyRowPolicies, nullptr, nullptr},
 	// Before anything is moved, while each COLLATE clause and policy is where it was written.
 	{"collations", ApplyCollations, nullptr, nullptr},

@@ -4,6 +4,7 @@
 #include "../optimizer/expressions.cpp"
 #include "../optimizer/guard_table.cpp"
 #include "../optimizer/joins.cpp"
+#include "../optimizer/many_joins.cpp"
 #include "../optimizer/nested_marks.cpp"
 #include "../optimizer/rules.cpp"
 #include "../optimizer/window_sinks.cpp"

@@ -6,7 +6,8 @@ extension Names {
     package var datasets: [DatasetName] { (context.server.datasets?.datasetNames ?? []).map { DatasetName(key: $0) } }
 
     package func isDataset(schema: String, name: String) -> Bool {
-        context.server.datasets?.datasetNames.contains(DatasetName(schema: schema, name: name).key) == true
+        context.datasetDirectory.dataset(schema: schema, name: name)?.spec.name
+            == DatasetName(schema: schema, name: name).key
     }
 
     /// The dataset that a name stands for. As in queries, public is searched last if the path does not have it.

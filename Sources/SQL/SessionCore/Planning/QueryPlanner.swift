@@ -56,11 +56,11 @@ package struct QueryPlanner: StatementWork {
     ) async throws(LeibrixError) -> EnginePlan {
         let rewritten = if let composed { composed } else { try engineText(parsed, range) }
         let session = context.describing()
-        let names = context.names.datasets.map(\.name)
+        let names: Set<String> = context.datasetDirectory.names
         let describer = Describer(
             rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types,
             wantedTypes: parsed.analysis?.wantedTypes ?? [:], session: session,
-            volatileNames: volatileNames, datasetNames: Set(names), tableNames: context.names.tableNames,
+            volatileNames: volatileNames, datasetNames: names, tableNames: context.names.tableNames,
             output: isClients ? outputQuestion(parsed, range) : nil, hasOwnDefinitions: context.work.definitions != 0)
         let profile = context.profile(for: scope)
         let versions: StatementCache.Versions = versions
@@ -127,10 +127,12 @@ package struct QueryPlanner: StatementWork {
         let hasBegun: Bool = context.transaction.isBlock || context.session.door == "postgres" && !context.isAtReplica
         let moment = hasBegun ? context.moment() : 0
         let lane: Admission.Lane = context.lane(isMonitoring: MonitoringQuery.mayBe(describer.parsed.text))
-        return try await context.session.tracked(lane: lane) { (control) async throws(LeibrixError) in
-            try await context.server.engine.withExecutor(
-                chosen, scanToken: token, momentMicros: moment, session: context.sessionNumber, control
-            ) { (executor) throws(LeibrixError) in try describer.describe(executor) }
+        return try await context.session.showingPlanning(of: describer.parsed) { () async throws(LeibrixError) in
+            try await context.session.tracked(lane: lane) { (control) async throws(LeibrixError) in
+                try await context.server.engine.withExecutor(
+                    chosen, scanToken: token, momentMicros: moment, session: context.sessionNumber, control
+                ) { (executor) throws(LeibrixError) in try describer.describe(executor) }
+            }
         }
     }
 

@@ -23,6 +23,18 @@ extension SQLSession {
         return record
     }
 
+    /// Shows the session as active while the engine plans a statement that has not begun, so that others can find
+    /// and cancel it.
+    func showingPlanning<T>(of parsed: ParsedQuery, _ body: () async throws(LeibrixError) -> T)
+        async throws(LeibrixError) -> T
+    {
+        let before: String = status.withLock { $0.state }
+        guard before != "active" else { return try await body() }
+        noteState("active", parsed.shownText)
+        defer { noteState(before) }
+        return try await body()
+    }
+
     /// Keeps a point statement that has ended; the session is idle again.
     func note(_ statement: PointStatement, _ shown: String?, _ start: PointStart, rows: Int, bytes: Int, error: LeibrixError? = nil) {
         let note = PointNote(

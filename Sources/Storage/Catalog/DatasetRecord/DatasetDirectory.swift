@@ -9,11 +9,16 @@ public final class DatasetDirectory: Sendable {
     package let indexed: [DatasetSpec]
     package let hasDuckDBDialect: Bool
     private let byName: [String: [DatasetRecord]]
+    /// Without their schemas.
+    package let names: Set<String>
+    package let hasTails: Bool
 
     public init(_ records: [DatasetRecord]) {
         all = records
         restricted = records.map(\.spec).filter(\.access.isRestricted)
         indexed = records.map(\.spec).filter { !$0.indexes.isEmpty }
+        names = Set(records.map(\.spec.qualifiedName.name))
+        hasTails = records.contains { $0.spec.tail != nil }
         hasDuckDBDialect = records.contains { $0.spec.dialect != .postgres }
         byName = Dictionary(grouping: records) { TableCatalog.folded($0.spec.relationPath.name) }
     }
