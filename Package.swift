@@ -317,6 +317,7 @@ let rooms: [Room] = [
         "ProcessLink", "ResourceControl", "ServerConfiguration", "Session",
     ]),
     Room(6, "App/RelationDescriptions", uses: [
+        "Collations",
         "Acceleration", "Base", "Catalog", "ClusterStore", "Columnar", "ControlStore", "Coordination", "DatasetEngine",
         "Doorway", "DuckDBKit", "Mirrors", "Platform", "PostgresCatalog", "RemoteCalls", "SQLSyntax", "Session",
         "Shards", "StreamHost", "TableEngine",

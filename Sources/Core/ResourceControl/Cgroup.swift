@@ -67,6 +67,9 @@ public struct Cgroup: Sendable {
         if isUnified {
             try KernelFile.write("\(quota ?? "max") \(Self.periodMicros)", to: cpu + "/cpu.max")
             try KernelFile.write(bytes ?? "max", to: memory + "/memory.max")
+            // Swap would let the group exceed its limit. A kernel without swap accounting has no such file.
+            let swap: String = memory + "/memory.swap.max"
+            if Files.exists(swap) { try KernelFile.write(bytes == nil ? "max" : "0", to: swap) }
         } else {
             try KernelFile.write(String(Self.periodMicros), to: cpu + "/cpu.cfs_period_us")
             try KernelFile.write(quota ?? "-1", to: cpu + "/cpu.cfs_quota_us")

@@ -49,6 +49,18 @@ package enum CollationName {
         }
     }
 
+    /// SQL with its rewritten COLLATE clauses as PostgreSQL names those collations. One without such a name stays.
+    package static func shown(in sql: String) -> String {
+        guard sql.contains("\"" + clausePrefix) else { return sql }
+        return sql.replacing(#/((?i:collate)\s*)"lbx:((?:libc:|icu:)?)([^"]+)"/#) { match -> String in
+            let (clause, word, provider, locale): (Substring, Substring, Substring, Substring) = match.output
+            let name: String = locale + (provider == "icu:" ? icuSuffix : "")
+            let shown: String = name.replacing(".UTF-8", with: ".utf8")
+            guard shown == ofDatabase || ofClause(shown) == String(provider + locale) else { return String(clause) }
+            return word + sqlIdentifier(shown)
+        }
+    }
+
     /// A query that fails, with the cure, where this machine lacks the collation.
     package static func probe(_ name: String) -> String { "SELECT lbx_collation_key('', \(sqlString(name)))" }
 

@@ -32,14 +32,15 @@ import Testing
         try Files.createDirectory(folder)
         defer { try? Files.removeTree(folder) }
         try KernelFile.write("cpu memory", to: folder + "/cgroup.controllers")
+        try KernelFile.write("max", to: folder + "/memory.swap.max")
         let group = Cgroup(cpuDirectory: folder, memoryDirectory: folder)
         func limits() -> [String] {
-            ["cpu.max", "cpu.weight", "memory.max"].flatMap { KernelFile.words(folder + "/" + $0) }
+            ["cpu.max", "cpu.weight", "memory.max", "memory.swap.max"].flatMap { KernelFile.words(folder + "/" + $0) }
         }
         try group.limit(cpu: 2, weight: 20, memoryBytes: 4_096)
-        #expect(limits() == ["40000", "20000", "2000", "4096"])
+        #expect(limits() == ["40000", "20000", "2000", "4096", "0"])
         try group.limit(cpu: nil, weight: 1, memoryBytes: nil)
-        #expect(limits() == ["max", "20000", "100", "max"])
+        #expect(limits() == ["max", "20000", "100", "max", "max"])
         #expect(throws: LeibrixError.self, "this process is no member") { try group.prepareForChildren() }
     }
 }

@@ -44,6 +44,13 @@ struct CollationsTests {
         ] as [(String, String?)])
     func columnsNameLocales(name: String, wanted: String?) { #expect(CollationName.ofColumn(name) == wanted) }
 
+    @Test func clausesAreShownAsPostgresNamesThem() {
+        let stored: String =
+            #"a COLLATE "lbx:libc:en_US.UTF-8", b collate "lbx:icu:sv", c COLLATE "lbx:=icu:de", "lbx:C""#
+        let shown: String = #"a COLLATE "en_US.utf8", b collate "sv-x-icu", c COLLATE "lbx:=icu:de", "lbx:C""#
+        #expect(CollationName.shown(in: stored) == shown)
+    }
+
     @Test(
         arguments: [
             (#"SELECT a COLLATE "C", b COLLATE b.own"#, #"SELECT a COLLATE "lbx:C", b COLLATE "lbx:icu:sv""#),

@@ -12,7 +12,7 @@ extension LeibrixBuilder {
         switch name {
         case "memory": return memory(bytes: try valid(Quantity.bytes(text), "64MB or more") { $0 >= 64_000_000 })
         case "threads": return threads(try valid(Int(text), "1 to 1024", if: (1...1_024).contains))
-        case "log_level": return logLevel(try valid(LogLevel(name: text), "debug, info, warning or error"))
+        case "log_level": return logLevel(try valid(LogLevel(name: text.lowercased()), "debug, info, warning or error"))
         case "checkpoint_interval":
             let interval = try valid(Quantity.milliseconds(text), "a duration such as 10s") { $0 > 0 }
             return checkpoints(every: .milliseconds(interval))

@@ -182,6 +182,7 @@ final class CatalogDescription: SessionSignals {
         snapshot.markStreamedRelations()
         snapshot.types = catalog.types
         snapshot.functions = catalog.functions
+        snapshot.showCollationNames()
         return snapshot
     }
 

@@ -62,7 +62,8 @@ public struct Arguments: Sendable {
             given.append((flag.name, try Self.value(inline, &rest, word, flag.placeholder) ?? ""))
         } else if settings, let setting = Setting.flagged(word) {
             if self.settings.contains(where: { $0.name == setting.name }) { throw Self.repeated(word) }
-            let value = try Self.value(inline, &rest, word, setting.isBoolean ? nil : setting.placeholder)
+            let standsAlone: Bool = setting.isBoolean && rest.first.flatMap(SettingKind<Bool>.boolean.parse) == nil
+            let value = try Self.value(inline, &rest, word, standsAlone ? nil : setting.placeholder)
             self.settings.append((setting.name, value ?? "true"))
         } else {
             throw Self.unknown(word, flags, settings)

@@ -136,13 +136,16 @@ extension SettingKind where Value == Int {
 extension SettingKind where Value == LogLevel {
     static var logLevel: SettingKind {
         SettingKind(
-            placeholder: "LEVEL", expected: "Give debug, info, warning or error.", parse: { LogLevel(name: $0) }, show: \.name)
+            placeholder: "LEVEL", expected: "Give debug, info, warning or error.",
+            parse: { LogLevel(name: $0.lowercased()) }, show: \.name)
     }
 }
 
 extension SettingKind where Value == LogFormat {
     static var logFormat: SettingKind {
-        SettingKind(placeholder: "FORMAT", expected: "Give auto, text or json.", parse: { LogFormat(rawValue: $0) }, show: \.rawValue)
+        SettingKind(
+            placeholder: "FORMAT", expected: "Give auto, text or json.",
+            parse: { LogFormat(rawValue: $0.lowercased()) }, show: \.rawValue)
     }
 }
 

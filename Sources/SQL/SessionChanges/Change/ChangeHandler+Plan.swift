@@ -22,7 +22,10 @@ extension ChangeHandler {
     package func makeChangePlan(
         _ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?], _ change: ChangeStatement, viewChecks: [CheckConstraint] = []
     ) async throws(LeibrixError) -> ChangePlan {
-        try await context.planner.analyzing(parsed, nil, types) { (parsed) async throws(LeibrixError) in try await planned(change, parsed, text, types, viewChecks) }
+        try parsed.text.refuseWindowsOfChange()
+        return try await context.planner.analyzing(parsed, nil, types) { (parsed) async throws(LeibrixError) in
+            try await planned(change, parsed, text, types, viewChecks)
+        }
     }
 
     private func planned(

@@ -56,6 +56,15 @@ import Testing
         #expect(error.detail?.contains(place) == true, "\(error)")
     }
 
+    @Test func aBooleanFlagTakesAValueOrNone() throws {
+        let words: [String] = ["--cgroups", "false", "--log-level", "WARNING"]
+        let flags = try Arguments(parsing: words, flags: [], settings: true).settings
+        let loaded = try Configuration.load(flags: flags, environment: [:], file: nil).configuration
+        #expect(!loaded.features.usesCgroups && loaded.logLevel == .warning)
+        let alone = try Arguments(parsing: ["--cgroups", "folder"], flags: [], settings: true)
+        #expect(alone.settings.map(\.value) == ["true"] && alone.operands == ["folder"])
+    }
+
     @Test func hints() throws {
         #expect(try failure("treads: 3\n")?.hint?.contains("threads") == true)
         #expect(try failure("mysql: x\n")?.description.contains("a port") == true)
