@@ -8,6 +8,7 @@ internal import ValueFormats
 /// A session of this process, called directly: a cached result costs no system call and no thread hop.
 final class LocalSession<Session: DoorSession>: TextSession {
     let rows = ByteBuffer()
+    var warnings: [LeibrixError] = []
     private let session: Session
     private var context = FormatContext()
     private var execution: Session.Execution?
@@ -90,6 +91,7 @@ final class LocalSession<Session: DoorSession>: TextSession {
 
     private func finish(failed: Bool) async throws(LeibrixError) {
         (pending, encoder) = (nil, nil)
+        if let execution { note(warnings: execution.takeWarnings()) }
         await execution.take()?.close().finished()
         try await session.endImplicitTransaction(failed: failed).finished()
     }

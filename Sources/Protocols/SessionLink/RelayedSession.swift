@@ -30,6 +30,7 @@ package final class RelayedSession: TextSession {
     /// Whether the open transaction has changed something or run a statement that is meant to, even if it has failed.
     package private(set) var hasWritten: Bool = false
     private var terminated: (@Sendable () -> Void)?
+    package var warnings: [LeibrixError] = []
 
     /// Call on `client`'s loop. Throws what the server says against the session.
     package init(_ opening: SessionOpening, client: Socket, _ provider: any SessionProvider) async throws(LeibrixError)
@@ -113,6 +114,9 @@ package final class RelayedSession: TextSession {
             switch type {
             case wanted, other ?? wanted: return type
             case "E": failure = failure ?? Self.error(rows.bytes(at: 5, count: length - 5))
+            case "N":
+                let notice: LeibrixError = Self.error(rows.bytes(at: 5, count: length - 5))
+                if notice.level == .warning { note(warnings: [notice]) }
             case "C": tags.append(String(decoding: rows.bytes(at: 5, count: length - 6), as: UTF8.self))
             case "S": try takeStatus(rows.bytes(at: 5, count: length - 5))
             case "G":
@@ -179,8 +183,10 @@ package final class RelayedSession: TextSession {
         var (reader, fields) = (ByteReader(body), [Unicode.Scalar: String]())
         while let type = try? reader.byte() { fields[Unicode.Scalar(type)] = reader.cString() }
         let code = ErrorCode(rawValue: fields["R"] ?? "")
-        return LeibrixError(
+        var error = LeibrixError(
             ErrorCode.table[code] == nil ? .internal : code, fields["M"] ?? "", detail: fields["D"], hint: fields["H"],
             sqlState: fields["C"])
+        if fields["S"] == "WARNING" { error.level = .warning }
+        return error
     }
 }

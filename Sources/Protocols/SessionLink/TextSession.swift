@@ -20,6 +20,8 @@ package protocol TextSession: AnyObject {
     var rows: ByteBuffer { get }
     /// How long the caller may leave the session idle. 0: no limit, or the session enforces its own.
     var idleTimeoutMS: Int { get }
+    /// Those of the statements since the caller last emptied it.
+    var warnings: [LeibrixError] { get set }
     /// Plans one statement and runs nothing.
     func columns(of sql: String) async throws(LeibrixError) -> [ColumnDescription]
     /// Starts one statement. Call `fetch` until it returns false or throws.
@@ -31,6 +33,9 @@ package protocol TextSession: AnyObject {
 }
 
 extension TextSession {
+    /// Keeps no more than MySQL does by default.
+    func note(warnings more: [LeibrixError]) { warnings += more.prefix(max(64 - warnings.count, 0)) }
+
     /// All rows of one statement, for small results.
     @discardableResult
     package func query(_ sql: String) async throws(LeibrixError) -> [[String?]] {

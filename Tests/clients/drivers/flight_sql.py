@@ -128,6 +128,44 @@ def reads_by_key():
 
 
 @checked
+def numerics():
+    """a numeric without a precision is a decimal, or an error, or on request a text"""
+    sql = "SELECT avg(i), 2 / 3.0, -sum(i::bigint), extract(year FROM date '2024-01-01'), ARRAY[avg(i)], NULL::numeric"
+    sql += " FROM generate_series(1, 2) i"
+    equal(rows(sql), [(Decimal("1.5"), Decimal("0.666666666666666667"), -3, 2024, [Decimal("1.5")], None)])
+    equal(describe("StatementQuery", "SELECT avg(1)").schema.types, [pa.decimal128(38, 18)])
+    largest = "9" * 20 + "." + "9" * 18
+    equal(rows(f"SELECT '{largest}'::numeric, 0.0::numeric"), [(Decimal(largest), 0)])
+    for value in "NaN", "-Infinity", "1e20", largest + "5", "1e-19":
+        refused("flight_numeric", rows, f"SELECT '{value}'::numeric")
+    with server.adbc() as own:
+        own.adbc_connection.set_options(**{"adbc.flight.sql.session.option.flight_numeric": "text"})
+        equal(rows("SELECT 'NaN'::numeric, avg(2)", on=own), [("NaN", "2.0000000000000000")])
+
+
+@checked
+def stale_rows():
+    """a response header tells of a dataset that may be stale"""
+    heard = []
+
+    class Listener(flight.ClientMiddlewareFactory):
+        def start_call(self, info):
+            return Headers()
+
+    class Headers(flight.ClientMiddleware):
+        def received_headers(self, headers):
+            heard.extend(headers.get("leibrix-warning", []))
+
+    server.add_stale_dataset("old")
+    listening = flight.connect(f"grpc://127.0.0.1:{server.ports['flight']}", middleware=[Listener()])
+    for sql in "SELECT 1", "SELECT id FROM old", "SELECT 2":
+        equal(listening.do_get(flight.Ticket(sql), ana).read_all().num_rows, 1)
+    (warning,) = heard
+    assert 'dataset "old" may be stale' in warning, warning
+    server.execute("DROP DATASET old")
+
+
+@checked
 def transactions():
     """commit, rollback, a dropped result, an error, a disconnect"""
     with server.adbc(autocommit=False) as own, own.cursor() as cursor:

@@ -253,6 +253,22 @@ def changing_columns():
 
 
 @checked
+def stale_rows():
+    """a dataset that may be stale is counted as a warning, which SHOW WARNINGS has and SHOW ERRORS has not"""
+    server.add_stale_dataset("old")
+    with server.pymysql(database="leibrix") as own, own.cursor() as cursor:
+        cursor.execute("SELECT id FROM old")
+        equal(cursor.warning_count, 1)
+        ((level, _, text),) = rows("SHOW WARNINGS", on=own)
+        assert level == "Warning" and 'dataset "old" may be stale' in text, text
+        cursor.execute("SELECT id FROM old")
+        equal(len(rows("SHOW ERRORS", on=own)), 0)
+        cursor.execute("SELECT 1")
+        equal((cursor.warning_count, len(rows("SHOW WARNINGS", on=own))), (0, 0))
+    server.execute("DROP DATASET old")
+
+
+@checked
 def quota_and_shutdown():
     """the tenant's quotas apply, and the server stops with clients connected"""
     server.admin(f"ALTER TENANT {server.tenant} SET (max_result_rows = 100)")

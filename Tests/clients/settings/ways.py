@@ -76,7 +76,9 @@ class Sessions(contextlib.ExitStack):
         if (way.protocol, way.user) not in self.connections:
             self.connections[way.protocol, way.user] = self.enter_context(self.connect(way)), {}
         connection, settings = self.connections[way.protocol, way.user]
-        for name, value in sorted(way.settings.items() - settings.items()):
+        # Answers are compared to the last digit, which Arrow's decimal would round.
+        wanted = way.settings | ({"flight_numeric": "text"} if way.protocol == "flight" else {})
+        for name, value in sorted(wanted.items() - settings.items()):
             with connection.cursor() as cursor:
                 cursor.execute(f"SET {name} = '{value}'")
             settings[name] = value

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import pathlib
 import subprocess
 import tempfile
 
@@ -62,6 +63,19 @@ class Deployment(contextlib.ExitStack):
         self.add_user("ana")
         self.admin("GRANT admin TO ana")
         self.execute = self.connect("ana").execute
+
+    def add_stale_dataset(self, name):
+        """One row, whose file is gone by now."""
+        lake = f"{self.folder}/stale"
+        os.makedirs(lake)
+        pathlib.Path(lake, "t.csv").write_text("id\n1\n")
+        if self.kind == "tenant":
+            self.admin(f"ALTER TENANT acme SET (folders = ['{lake}'])")
+        self.execute(f"CREATE CATALOG stale_lake WITH (type = 'files', uri = '{lake}')")
+        self.execute(f"CREATE DATASET {name} FROM stale_lake.t")
+        self.execute(f"REFRESH DATASET {name}")
+        os.remove(f"{lake}/t.csv")
+        failure(self.execute, f"REFRESH DATASET {name}")
 
     def spawn(self, *command, **options):
         log = self.enter_context(open(f"{self.folder}/log", "a"))

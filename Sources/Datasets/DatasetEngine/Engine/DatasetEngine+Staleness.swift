@@ -32,4 +32,9 @@ extension DatasetState {
         guard failure != nil, !hasOnlyFailedReplacement, published != nil else { return nil }
         return confirmedMicros ?? record.flippedMicros ?? shardedEpochs.compactMap(\.readyMicros).max()
     }
+
+    /// Also while the refresh that was due at a resume has not ended: the tenant may be suspended before that fails.
+    var shownStaleSinceMicros: Int64? {
+        staleSinceMicros ?? (isResuming ? confirmedMicros ?? record.flippedMicros : nil)
+    }
 }

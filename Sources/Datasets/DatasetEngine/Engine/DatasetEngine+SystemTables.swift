@@ -66,7 +66,8 @@ extension DatasetEngine {
             .boolean(dataset.isReread), .optional(spec.hashSharding?.column),
             .optional(spec.hashSharding.map { Int64($0.count) }),
             .string((spec.dialect ?? .duckDB).rawValue), .optional(spec.onLimit?.rawValue),
-            .optional(spec.sharding?.spread), .optional(micros: dataset.staleSinceMicros), .integer(dataset.record.id),
+            .optional(spec.sharding?.spread), .optional(micros: dataset.shownStaleSinceMicros),
+            .integer(dataset.record.id),
             .integer(spec.version), .string((spec.onSchemaChange ?? .stop).rawValue), .integer(dataset.polls),
         ]
     }

@@ -202,7 +202,10 @@ struct FlightCall {
             let schema: [UInt8]? = try await sql.nextArrowMessage()
             // It has its snapshot by now.
             if index == statement.rows.count - 1 { session.pendingQueries.removeAll { $0.handle == ticket?.handle } }
-            if let schema, index == 0 { try await stream.send(arrow: schema) }
+            if let schema, index == 0 {
+                stream.sendWarnings(of: sql)
+                try await stream.send(arrow: schema)
+            }
             while let batch = try await sql.nextArrowMessage() { try await stream.send(arrow: batch) }
         }
     }

@@ -151,7 +151,9 @@ final class FlightSession: @unchecked Sendable {
         do throws(LeibrixError) {
             try await prepare(link)
             let before: SettingValues = link.sql.report?.lasting ?? SettingValues()
+            link.sql.warnings = []
             let result: Result = try await body(link)
+            stream.sendWarnings(of: link.sql)
             try await noteEffects(on: link, since: before)
             return result
         } catch {
@@ -225,4 +227,11 @@ final class FlightSession: @unchecked Sendable {
 
     static let noTransaction = LeibrixError(
         .noActiveTransaction, "the transaction is unknown or was rolled back", hint: "Begin a new one.")
+}
+
+extension RPCStream {
+    /// Has an effect only before the call's first message.
+    func sendWarnings(of session: RelayedSession) {
+        if let value = WarningHeader.value(session.warnings) { sendHeader(WarningHeader.name, value) }
+    }
 }

@@ -77,6 +77,7 @@ enum OpenAPI {
         let result: JSON = [
             "columns": array(object(["name": string, "type": string], required: ["name", "type"])),
             "rows": array(["type": "array"]), "rows_affected": integer, "truncated": ["type": "boolean"],
+            "warnings": array(["type": "object"]),
             "statistics": object(
                 ["command": string, "route": optionalString, "elapsed_ms": ["type": "number"]], required: []),
         ]

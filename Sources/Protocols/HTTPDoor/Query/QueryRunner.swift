@@ -217,7 +217,7 @@ final class QueryRunner<Service: HTTPService> {
                     var confined = query
                     confined.sql = try page.statement(for: query.sql, visit, in: session)
                     do throws(LeibrixError) {
-                        try await run(confined, session, body, hidesEnums: true) { () throws(LeibrixError) in
+                        try await run(confined, session, body, isForVisitor: true) { () throws(LeibrixError) in
                             try visit.confirm()
                             hasRows = true
                         }
@@ -302,10 +302,11 @@ final class QueryRunner<Service: HTTPService> {
 
     // MARK: The statement
 
-    /// `beforeRows` is called once the statement has bound its names and has its snapshot.
+    /// `beforeRows` is called once the statement has bound its names and has its snapshot. A visitor of a published
+    /// page gets enumerations as text, and of warnings only that the rows may be stale.
     private func run(
         _ query: QueryRequest, _ session: Service.Sessions.Session, _ body: AnswerBody,
-        hidesEnums: Bool = false, beforeRows: () throws(LeibrixError) -> Void = {}
+        isForVisitor: Bool = false, beforeRows: () throws(LeibrixError) -> Void = {}
     ) async throws(LeibrixError) {
         let begun = Clock.system.monotonicNanos()
         let texts = try session.split(query.sql)
@@ -320,7 +321,7 @@ final class QueryRunner<Service: HTTPService> {
         var statement: PreparedStatement = try await session.prepare(texts[0], parameterTypes: [])
         let types: [DataType?] = try await session.acceptedTypes(query.parameters.map(\.suggestedType), for: statement)
         if !types.isEmpty { statement = try await session.prepare(texts[0], parameterTypes: types) }
-        if hidesEnums, let sql = EnumResults.asText(query.sql, columns: statement.rowColumns) {
+        if isForVisitor, let sql = EnumResults.asText(query.sql, columns: statement.rowColumns) {
             statement = try await session.prepare(StatementText(sql: sql), parameterTypes: types)
         }
         let parameters = try query.values(
@@ -335,6 +336,7 @@ final class QueryRunner<Service: HTTPService> {
         do throws(LeibrixError) {
             try beforeRows()
             if executed !== statement { writer = try ResultWriter(query, executed.rowColumns, body) }
+            writer.warn(isForVisitor ? Self.forVisitor(execution.takeWarnings()) : execution.takeWarnings())
             try await writer.writeRows(of: execution)
         } catch {
             await execution.close().finished()
@@ -343,6 +345,11 @@ final class QueryRunner<Service: HTTPService> {
         let (tag, route) = (execution.commandTag(rows: writer.rowCount), session.lastRoute)
         try await session.endImplicitTransaction(failed: false).finished()
         try writer.end(tag: tag, route: route, elapsedNanos: Clock.system.monotonicNanos() - begun)
+    }
+
+    private static func forVisitor(_ warnings: [LeibrixError]) -> [LeibrixError] {
+        guard warnings.contains(where: { $0.code == .notReady }) else { return [] }
+        return [LeibrixError(.notReady, "the data may be stale", hint: "Try again later.", sqlState: "01000")]
     }
 }
 

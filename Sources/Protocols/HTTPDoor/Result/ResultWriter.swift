@@ -15,6 +15,7 @@ struct ResultWriter {
     private let keys: [String]
     private(set) var rowCount = 0
     private(set) var isTruncated = false
+    private var warnings: [LeibrixError] = []
 
     init(_ query: QueryRequest, _ columns: [ResultColumn], _ body: AnswerBody) throws(LeibrixError) {
         self.query = query
@@ -27,6 +28,13 @@ struct ResultWriter {
                 .invalidName, "two columns have the same name, and a JSON object would keep only one",
                 hint: "Name them with AS.")
         }
+    }
+
+    /// Before the rows.
+    mutating func warn(_ warnings: [LeibrixError]) {
+        self.warnings = warnings
+        guard let value = WarningHeader.value(warnings) else { return }
+        body.fields += [(WarningHeader.name, value), ("Access-Control-Expose-Headers", WarningHeader.name)]
     }
 
     mutating func writeRows(of execution: some DoorExecution) async throws(LeibrixError) {
@@ -56,6 +64,12 @@ struct ResultWriter {
         case .json:
             out.append("], \"rows_affected\": \(tag.split(separator: " ").last.flatMap { Int($0) } ?? 0)")
             if query.rowsMax != nil { out.append(", \"truncated\": \(isTruncated)") }
+            if !warnings.isEmpty {
+                let list: [JSON] = warnings.map {
+                    ["message": .string($0.message), "detail": .optional($0.detail), "sqlstate": .string($0.sqlState)]
+                }
+                out.append(", \"warnings\": \(JSON.array(list).text())")
+            }
             if query.wantsStatistics {
                 let elapsedMS = Double(elapsedNanos / 1_000) / 1_000
                 let statistics: JSON = [

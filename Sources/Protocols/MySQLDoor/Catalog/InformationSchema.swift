@@ -27,7 +27,11 @@ enum InformationSchema {
         case "session_variables":
             let rows = state.variables.sorted(by: <).map { "(\(sqlString($0)), \(sqlString($1)))" }
             return "SELECT * FROM (VALUES \(rows.joined(separator: ", "))) v (variable_name, variable_value)"
-        case "session_errors":
+        case "session_warnings" where !state.lastWarnings.isEmpty:
+            // ER_SIGNAL_WARN, the number of a warning that MySQL itself does not know.
+            let rows: [String] = state.lastWarnings.map { "('Warning', 1642, \(sqlString($0.message)))" }
+            return "SELECT * FROM (VALUES \(rows.joined(separator: ", "))) v (level, code, message)"
+        case "session_errors", "session_warnings":
             guard let error = state.lastError else { return empty("level code message") }
             return "SELECT 'Error' AS level, \(error.mysqlNumber.code) AS code, \(sqlString(error.message)) AS message"
         default: return nil

@@ -32,6 +32,7 @@ struct SessionState {
     var schema = defaultSchema
     /// Of the last statement, for SHOW WARNINGS.
     var lastError: LeibrixError?
+    var lastWarnings: [LeibrixError] = []
     private(set) var variables = defaults {
         didSet { (isAutocommit, idleSeconds) = (variables["autocommit"] == "1", number("wait_timeout")) }
     }

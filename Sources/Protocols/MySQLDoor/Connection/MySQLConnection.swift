@@ -58,10 +58,11 @@ final class MySQLConnection {
                 }
                 try await perform(command, &reader)
                 session.state.lastError = nil
+                session.state.lastWarnings = exchange(&session.engine.warnings, with: [])
             } catch {
                 guard channel.socket.isOpen else { return }
                 output.error(error)
-                session.state.lastError = error
+                (session.state.lastError, session.state.lastWarnings, session.engine.warnings) = (error, [], [])
                 await session.recover()
             }
         }
@@ -134,6 +135,7 @@ final class MySQLConnection {
     }
 
     private func sendRows(_ translation: Translation, isBinary: Bool, more: UInt8 = 0) async throws(LeibrixError) {
+        session.engine.warnings = []
         let columns = try await session.start(translation)
         let (engine, rows) = (session.engine, session.engine.rows)
         guard !columns.isEmpty else {
@@ -154,7 +156,7 @@ final class MySQLConnection {
             hasRows = try await engine.fetch()
         }
         rows.release(keeping: MySQLLimits.idleBufferBytes)
-        output.endOfList(status: session.status | more)
+        output.endOfList(status: session.status | more, warnings: engine.warnings.count)
     }
 
     private func flushRows() async throws(LeibrixError) {

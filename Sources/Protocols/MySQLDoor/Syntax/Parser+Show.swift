@@ -6,7 +6,8 @@ extension Parser {
         "DATABASES": ("schema_name `Database`", "schemata"),
         "VARIABLES": ("variable_name Variable_name, variable_value Value", "session_variables"),
         "STATUS": ("variable_name Variable_name, variable_value Value", "session_status"),
-        "WARNINGS": ("level Level, code Code, message Message", "session_errors"),
+        "WARNINGS": ("level Level, code Code, message Message", "session_warnings"),
+        "ERRORS": ("level Level, code Code, message Message", "session_errors"),
         "ENGINES": ("engine Engine, support Support, comment Comment, transactions Transactions", "engines"),
         "COLLATION": (
             """
@@ -53,7 +54,7 @@ extension Parser {
                 """
             return try listing(columns, from: "statistics", of: shownTable(), order: "index_name <> 'PRIMARY', 3, 4")
         case let word:
-            guard let list = Self.lists[["SCHEMAS": "DATABASES", "ERRORS": "WARNINGS"][word] ?? word] else {
+            guard let list = Self.lists[word == "SCHEMAS" ? "DATABASES" : word] else {
                 throw .unsupported("SHOW \(word)")
             }
             return try listing(list.columns, from: list.table, of: [])

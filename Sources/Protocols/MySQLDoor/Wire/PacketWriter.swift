@@ -41,7 +41,7 @@ final class PacketWriter {
     /// No rows changed, no insert id, no warnings.
     func ok(status: UInt8) { packet([0, 0, 0, status, 0, 0, 0]) }
 
-    func endOfList(status: UInt8) { packet([0xFE, 0, 0, status, 0]) }
+    func endOfList(status: UInt8, warnings: Int = 0) { packet([0xFE, UInt8(clamping: warnings), 0, status, 0]) }
 
     func error(_ error: LeibrixError) {
         let (code, state) = error.mysqlNumber

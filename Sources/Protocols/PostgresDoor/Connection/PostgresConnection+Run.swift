@@ -18,7 +18,7 @@ extension PostgresConnection {
         case .rows(let columns) where portal.arrow != nil:
             try refuseRerun(portal)
             return .goesOn { [self] () async throws(LeibrixError) in
-                try await copyOut(portal, portal.arrow ?? .rows, columns)
+                try await copyOut(portal, portal.arrow ?? .rows, context.flightColumns(columns))
             }
         case .rows where portal.execution == nil && !portal.isFinished: return try answer(portal, session, rowsMax: rowsMax, describes: describes)
         default: break
@@ -219,7 +219,8 @@ extension PostgresConnection {
     private func copyOut(_ portal: Portal, _ arrow: CopyFormat.Arrow, _ columns: [ResultColumn])
         async throws(LeibrixError)
     {
-        if arrow == .rows { _ = try await begin(portal) }
+        // Flight SQL sends warnings in a header, before the rows.
+        if arrow == .rows { output.report(notices: try await begin(portal)?.takeNotices() ?? []) }
         output.copyResponse("H", binary: true, columns: columns.count)
         output.message("d") { $0.append(bytes: ArrowMessage.schema(columns)) }
         let body = ByteBuffer()

@@ -65,13 +65,15 @@ package struct ArrowMessage {
 
     mutating func add(_ batch: Batch, _ rows: Range<Int>, as columns: [ResultColumn]) throws(LeibrixError) {
         for (column, told) in zip(batch.columns, columns) {
-            let kind = ArrowType.of(told.type).kind
-            guard kind == .text || Self.fits(column.type, told.type) else {
+            guard
+                ArrowType.of(told.type).kind == .text || Self.fits(column.type, told.type)
+                    || told.type == ArrowNumeric.type || told.type == ArrowNumeric.replacing(in: column.type.base)
+            else {
                 throw LeibrixError(
                     .typeMismatch, "column \"\(told.name)\" was described as \(told.type), and is \(column.type)",
                     hint: "Cast it.")
             }
-            try add(column, rows, as: kind)
+            try add(column, rows, as: told.type)
         }
     }
 
@@ -93,9 +95,8 @@ package struct ArrowMessage {
         return head + metadata
     }
 
-    private mutating func add(_ column: Column, _ rows: some Collection<Int>, as kind: ArrowType.Kind)
-        throws(LeibrixError)
-    {
+    private mutating func add(_ column: Column, _ rows: some Collection<Int>, as told: DataType) throws(LeibrixError) {
+        let kind: ArrowType.Kind = ArrowType.of(told).kind
         let nulls = column.hasNulls ? rows.count { !column.isValid($0) } : 0
         nodes.append((rows.count, nulls))
         if nulls == 0 { buffers.append((body.count, 0)) } else { addBits(rows, column.isValid) }
@@ -103,7 +104,9 @@ package struct ArrowMessage {
         case .boolean: addBits(rows) { column.isValid($0) && column.load($0, as: UInt8.self) != 0 }
         case .text, .binary: try addStrings(column, rows)
         case .interval: try addIntervals(column, rows)
-        case .structure: for child in column.children { try add(child, rows, as: ArrowType.of(child.type).kind) }
+        case .decimal where !Self.fits(column.type, told): try addNumerics(column, rows)
+        case .structure:
+            for (child, type) in zip(column.children, Self.children(of: told)) { try add(child, rows, as: type) }
         case .list, .map:
             var (items, offsets) = ([Int](), [Int32(0)])
             for row in rows {
@@ -117,7 +120,7 @@ package struct ArrowMessage {
                 offsets.append(Int32(clamping: items.count))
             }
             addBuffer(offsets)
-            try add(column.children[0], items, as: ArrowType.of(column.children[0].type).kind)
+            try add(column.children[0], items, as: Self.children(of: told)[0])
         default:
             switch column.type.physicalWidth {
             case 1: addNumbers(column, rows, Int8.self, kind)
@@ -128,6 +131,26 @@ package struct ArrowMessage {
             }
         }
         guard body.count <= bytesMax else { throw Self.tooLarge }
+    }
+
+    private static func children(of type: DataType) -> [DataType] {
+        switch type {
+        case .list(let element), .array(let element, _): [element]
+        case .structure(let fields): fields.map(\.type)
+        case .map(let key, let value): [.structure([.init("key", key), .init("value", value)])]
+        default: []
+        }
+    }
+
+    private mutating func addNumerics(_ column: Column, _ rows: some Collection<Int>) throws(LeibrixError) {
+        let text = ByteBuffer()
+        var values: [Int128] = []
+        for row in rows {
+            text.truncate(to: 0)
+            if column.isValid(row) { ValueText(context: context).append(column, row, to: text) }
+            values.append(text.isEmpty ? 0 : try ArrowNumeric.unscaled(text.bytes(at: 0, count: text.count)))
+        }
+        addBuffer(values)
     }
 
     private static let tooLarge = LeibrixError(

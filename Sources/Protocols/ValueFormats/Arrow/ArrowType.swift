@@ -1,4 +1,5 @@
 // What each type is in Arrow. One without an exact counterpart (numeric without a precision, uuid, json, enumerations) is its PostgreSQL text.
+// For Flight SQL, see ArrowNumeric.
 internal import Columnar
 
 struct ArrowType {

@@ -15,6 +15,7 @@ package struct FormatContext: Sendable {
     var floatDigitsLess: Int?
     /// A row in the binary format names the type of each field.
     package var userTypes: (any DoorSession)?
+    var isFlightNumericText: Bool = false
 
     package init() {}
 
@@ -27,7 +28,7 @@ package struct FormatContext: Sendable {
     }
 
     /// Settings that the session reports to the door, and PostgreSQL to no client.
-    package static let unannounced = ["bytea_output", "extra_float_digits"]
+    package static let unannounced = ["bytea_output", "extra_float_digits", "flight_numeric"]
 
     /// Takes notice of a reported setting.
     package mutating func apply(_ name: String, _ value: String) {
@@ -35,6 +36,7 @@ package struct FormatContext: Sendable {
         case "timezone": zone = TimeZone(named: value) ?? zone
         case "intervalstyle": intervalStyle = IntervalStyle(setting: value) ?? intervalStyle
         case "bytea_output": escapesBytea = value.lowercased() == "escape"
+        case "flight_numeric": isFlightNumericText = value.lowercased() == "text"
         case "datestyle": dateStyle = DateStyle(setting: value)
         case "extra_float_digits": floatDigitsLess = Int(value).flatMap { $0 > 0 ? nil : -$0 }
         default: break

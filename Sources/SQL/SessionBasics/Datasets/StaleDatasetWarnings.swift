@@ -3,15 +3,17 @@ package import Catalog
 package import DatasetEngine
 internal import DuckDBKit
 
-/// Warns a session once of each dataset that it reads while its refreshes fail, and again after a new outage.
+/// Warns each statement once of each dataset that it reads while its refreshes fail, or one is overdue.
 package struct StaleDatasetWarnings {
-    /// By dataset: the last successful refresh before the outage that the session knows of.
-    private var known: [String: Int64] = [:]
+    /// The datasets that the client's current statement was warned of.
+    private var known: Set<String> = []
 
     /// Those for whose refresh a statement has waited in vain. It may end while the old snapshot is still being read.
     private var overdue: [String: StaleDataset] = [:]
 
     package mutating func note(overdue dataset: StaleDataset) { overdue[dataset.spec.name] = dataset }
+
+    package mutating func beginStatement() { if !known.isEmpty { known = [] } }
 
     /// The next statement takes a new snapshot.
     package mutating func forgetOverdue() { if !overdue.isEmpty { overdue = [:] } }
@@ -26,7 +28,7 @@ package struct StaleDatasetWarnings {
             let failing: StaleDataset? = datasets?.staleDataset(name)
             let cause: String = failing == nil ? "its refresh has not ended yet" : "its refreshes fail"
             guard let stale = failing ?? (overdue.isEmpty ? nil : overdue[name.key]),
-                known.updateValue(stale.sinceMicros, forKey: stale.spec.name) != stale.sinceMicros
+                known.insert(stale.spec.name).inserted
             else { continue }
             warnings.append(
                 LeibrixError(

@@ -284,6 +284,8 @@ public final class SQLExecution: DoorExecution {
         }
     }
 
+    package func add(notices: [LeibrixError]) { if !notices.isEmpty { state.withLock { $0.notices += notices } } }
+
     public func takeNotices() -> [LeibrixError] {
         state.withLock { state in
             defer { state.notices = [] }

@@ -32,6 +32,9 @@ extension SettingDefinition {
             "Above 0 floating-point numbers are written with the digits they need; otherwise with 15, or 6, and this many."),
         .init("bytea_output", .choice(["hex", "escape"]), "hex", reported: true, "Client", "How binary strings are written."),
         .init(
+            "flight_numeric", .choice(["decimal", "text"]), "decimal", reported: true, "Client",
+            "Whether Flight SQL sends a numeric without a precision as decimal(38, 18), or as text."),
+        .init(
             "struct_types", .choice(["record", "composite"]), "record", "Client",
             "Whether results describe a struct as an anonymous record, or by its composite type in pg_catalog."),
         .init("xmloption", .choice(["content"]), "content", "Client", "There are no XML values."),

@@ -45,7 +45,8 @@ extension StatementContext {
 extension StatementContext {
     /// The notices that client_min_messages lets through.
     package func wanted(_ notices: [LeibrixError]) -> [LeibrixError] {
+        guard !notices.isEmpty else { return [] }
         let least = settings.value("client_min_messages")
-        return notices.filter { least != "error" && (least != "warning" || $0.level == .warning) }
+        return notices.filter { $0.level == .info || least != "error" && (least != "warning" || $0.level == .warning) }
     }
 }

@@ -5,6 +5,7 @@ internal import DatasetEngine
 internal import DuckDBKit
 internal import Platform
 internal import QueryExecution
+internal import SQLSyntax
 internal import StreamHost
 
 extension StatementContext {
@@ -31,15 +32,32 @@ extension StatementContext {
 }
 
 extension StatementContext {
-    /// Waits for the refreshes that were due when the tenant resumed, for at most half of the statement's timeout.
     private func awaitResumedDatasets(_ plan: EnginePlan) async throws(LeibrixError) {
-        guard let datasets = server.datasets, case let resuming = datasets.resumingDatasets, !resuming.isEmpty,
-            session.held == nil
-        else { return }
+        guard let resuming = server.datasets?.resumingDatasets, !resuming.isEmpty else { return }
         // The first query of a REPEATABLE READ block takes the snapshot for all its later ones.
-        let readsAll: Bool = session.transaction.holdsSnapshot
+        try await awaitResume(of: resuming.filter { session.transaction.holdsSnapshot || mayRead($0, plan) })
+    }
+
+    /// Plans a statement, and once more if it may have failed for a column that a resumed tenant's refresh brings.
+    func awaitingNewColumns<T>(for parsed: ParsedQuery, _ plan: () async throws(LeibrixError) -> T)
+        async throws(LeibrixError) -> T
+    {
+        let resuming: [String] = server.datasets?.resumingDatasets ?? []
+        do throws(LeibrixError) { return try await plan() } catch {
+            guard !resuming.isEmpty, error.sqlState.hasPrefix("42") else { throw error }
+            let text: String = parsed.sql.lowercased()
+            let named: [String] = resuming.filter { text.contains(DatasetName(key: $0).name.lowercased()) }
+            if named.isEmpty { throw error }
+            try await awaitResume(of: named)
+            return try await plan()
+        }
+    }
+
+    /// Waits for the refreshes that were due when the tenant resumed, for at most half of the statement's timeout.
+    private func awaitResume(of keys: [String]) async throws(LeibrixError) {
+        guard let datasets = server.datasets, session.held == nil else { return }
         let (timeoutMS, begun): (Int, UInt64) = (session.timeoutMS, Clock.system.monotonicNanos())
-        for dataset in resuming where readsAll || mayRead(Describer.lastName(dataset).lowercased(), plan) {
+        for dataset in keys {
             let waitedMS = Int((Clock.system.monotonicNanos() - begun) / 1_000_000)
             let leftMS: Int? = timeoutMS > 0 ? timeoutMS / 2 - waitedMS : nil
             let overdue: StaleDataset? = try await tracked { (control) async throws(LeibrixError) in
@@ -56,7 +74,7 @@ extension StatementContext {
     func awaitCurrentDatasets(_ plan: EnginePlan) async throws(LeibrixError) {
         try await awaitResumedDatasets(plan)
         guard let cluster = server.configuration.cluster else { return }
-        for dataset in cluster.staleDatasets where mayRead(Describer.lastName(dataset).lowercased(), plan) {
+        for dataset in cluster.staleDatasets where mayRead(dataset, plan) {
             try await tracked { (control) async throws(LeibrixError) in
                 try await cluster.catchUp(dataset) { () throws(LeibrixError) in try control.check() }
             }
@@ -82,7 +100,8 @@ extension StatementContext {
     }
 
     /// Errs towards true for views and functions.
-    private func mayRead(_ dataset: String, _ plan: EnginePlan) -> Bool {
+    private func mayRead(_ key: String, _ plan: EnginePlan) -> Bool {
+        let dataset: String = DatasetName(key: key).name.lowercased()
         let (catalog, named) = (tableCatalog, plan.description.named)
         let relations = plan.description.relations.map(Describer.lastName) + named.relations.map(\.name)
         let names = Set(relations.map { $0.lowercased() })

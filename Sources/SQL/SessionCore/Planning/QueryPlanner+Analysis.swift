@@ -12,6 +12,15 @@ extension QueryPlanner {
     package func analyzing<T>(
         _ parsed: ParsedQuery, _ range: Range<Int>? = nil, _ types: [DataType?], _ plan: (ParsedQuery) async throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
+        try await context.awaitingNewColumns(for: parsed) { () async throws(LeibrixError) in
+            try await planWithAnalysis(parsed, range, types, plan)
+        }
+    }
+
+    private func planWithAnalysis<T>(
+        _ parsed: ParsedQuery, _ range: Range<Int>?, _ types: [DataType?],
+        _ plan: (ParsedQuery) async throws(LeibrixError) -> T
+    ) async throws(LeibrixError) -> T {
         let analysis = analysis(parsed, range, types)
         if case .change = parsed.statement, range == nil { try refuseNumericCondition(parsed, analysis) }
         guard let analysis else { return try await plan(ParsedQuery(parsed, parsed.text, analysis: nil)) }

@@ -18,6 +18,8 @@ extension SQLSession {
     public func execute(
         _ statement: PreparedStatement, parameters: [Value], replanning: Replanning?
     ) throws(LeibrixError) -> Step<SQLExecution> {
+        let isOfClient: Bool = nesting.depth == 0 && staleReads.enclosingStatements == 0
+        if isOfClient { staleReads.warnings.beginStatement() }
         let first: Step<SQLExecution>
         do throws(LeibrixError) { first = try attempt(statement, parameters) } catch {
             auditIfDenied(error, statement.text.sql)
@@ -29,7 +31,11 @@ extension SQLSession {
         return .goesOn { [self] () async throws(LeibrixError) in
             try await guarded(statement.text.sql) { () async throws(LeibrixError) in
                 var runner = StatementRunner(self, statement, parameters, replanning)
-                return try await runner.run(first)
+                let execution: SQLExecution = try await runner.run(first)
+                if isOfClient {
+                    execution.add(notices: context.wanted(execution.takeNotices() + takeFunctionNotices()))
+                }
+                return execution
             }
         }
     }
@@ -141,7 +147,11 @@ extension SQLSession {
         _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool = false, isCursor: Bool = false
     ) async throws(LeibrixError) -> SQLExecution {
         try await context.awaitCurrentDatasets(plan)
-        return try await beginQuery(plan, parameters, tag: tag, isInner: isInner, isCursor: isCursor).finished()
+        let execution: SQLExecution =
+            try await beginQuery(plan, parameters, tag: tag, isInner: isInner, isCursor: isCursor).finished()
+        // The client gets the execution of the statement around it.
+        if isInner || isCursor { noteForStatement(execution.takeNotices()) }
+        return execution
     }
 
     /// A result that is cached under the query's text is returned at once.

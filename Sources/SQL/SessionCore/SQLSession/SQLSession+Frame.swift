@@ -114,6 +114,7 @@ extension SQLSession {
             throw error.inAssignment()
         }
         lastExecutor = started.stream.executorNumber
+        noteForStatement(warnings(plan))
         return started
     }
 

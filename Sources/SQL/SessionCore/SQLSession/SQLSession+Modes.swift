@@ -75,7 +75,15 @@ extension TransactionState {
     /// For a command whose effect ends with the transaction. As in PostgreSQL, it has that effect all the same.
     package func warnings(for command: String) -> [LeibrixError] {
         if spansStatements { return [] }
-        return [LeibrixError(.noActiveTransaction, "\(command) can only be used in transaction blocks")]
+        return [LeibrixError(.noActiveTransaction, "\(command) can only be used in transaction blocks").asWarning]
+    }
+}
+
+extension LeibrixError {
+    var asWarning: LeibrixError {
+        var warning: LeibrixError = self
+        warning.level = .warning
+        return warning
     }
 }
 

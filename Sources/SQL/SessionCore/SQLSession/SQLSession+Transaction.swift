@@ -32,7 +32,7 @@ extension SQLSession {
         if transaction.isBlock {
             try setModes(modes)
             let warning = LeibrixError(.failedTransaction, "there is already a transaction in progress", sqlState: "25001")
-            return SQLExecution(tag: .fixed(tag), notices: [warning])
+            return SQLExecution(tag: .fixed(tag), notices: context.wanted([warning.asWarning]))
         }
         // What came before BEGIN in the same query joins the block.
         if transaction.phase == .none { settings.beginTransaction() }
@@ -57,7 +57,7 @@ extension SQLSession {
             if chain { try context.requireBlock(commits ? "COMMIT AND CHAIN" : "ROLLBACK AND CHAIN") }
             try await endImplicitWork(failed: !commits)
             let warning = LeibrixError(.noActiveTransaction, "there is no transaction in progress")
-            return SQLExecution(tag: .fixed(commits ? "COMMIT" : "ROLLBACK"), notices: [warning])
+            return SQLExecution(tag: .fixed(commits ? "COMMIT" : "ROLLBACK"), notices: [warning.asWarning])
         }
         let committed = commits && !transaction.isFailed
         let modes = TransactionModes(isolation: transaction.isolation, readOnly: transaction.isReadOnly)

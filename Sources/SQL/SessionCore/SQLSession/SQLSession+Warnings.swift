@@ -8,10 +8,16 @@ internal import SQLSyntax
 
 /// Warnings that what a statement reads may no longer be what its source has.
 extension SQLSession {
+    /// The client gets them with the result of its current statement.
+    func noteForStatement(_ notices: [LeibrixError]) {
+        if !notices.isEmpty { calls.withLock { $0.notices += notices } }
+    }
+
     func warnings(_ plan: EnginePlan) -> [LeibrixError] {
-        let ofDatasets: [LeibrixError] = staleReads.warnings.take(for: plan, server.datasets) {
+        let stale: [LeibrixError] = staleReads.warnings.take(for: plan, server.datasets) {
             user.isAdministrator || (try? context.privileges.requireWhole($0, for: "")) != nil
         }
+        let ofDatasets: [LeibrixError] = context.wanted(stale)
         if !transaction.holdsSnapshot { staleReads.warnings.forgetOverdue() }
         let (description, catalog): (Description, TableCatalog) = (plan.description, context.tableCatalog)
         let scanned: [QueryFacts.Relation] = description.datasetFacts?.relations ?? []
@@ -53,6 +59,6 @@ extension SQLSession {
         if let check = server.rightsCheck.withLock({ $0 }) {
             found.append(staleReads.sourceWarnings.take(of: check, showsCause: user.isAdministrator))
         }
-        return found.compactMap(\.self)
+        return context.wanted(found.compactMap(\.self))
     }
 }
