@@ -61,8 +61,8 @@ public final class WorkerNode: Sendable {
         listener = try engines.links.listen(configuration, store)
         source = HomeFollowing(parts, store)
         store.follow { change in
-            tenants?.forward(change)
-            engines.apply(change)
+            guard let tenants else { return engines.apply(change) }
+            tenants.forward(change) { engines.apply(change) }
         }
         let report = WorkerReport(
             name: configuration.cluster.name ?? "", address: configuration.cluster.advertise ?? server.postgres.description,

@@ -21,13 +21,15 @@ package final class DatasetService: DatasetDefinitions {
     private let cluster: HomeKeeper?
     private let shards: ShardKeeper?
     private let check: StopCheck
+    /// The transaction whose changes it shows, and adds to.
+    private let draft: DefinitionDraft?
     private let known = Lock<(version: UInt64, directory: DatasetDirectory)?>(nil)
 
     package init(
         _ engine: DatasetEngine, _ relations: RelationCatalog, _ principals: PrincipalDirectory, tenant: String,
-        cluster: HomeKeeper?, shards: ShardKeeper?, check: @escaping StopCheck = {}
+        cluster: HomeKeeper?, shards: ShardKeeper?, check: @escaping StopCheck = {}, draft: DefinitionDraft? = nil
     ) {
-        self.check = check
+        (self.check, self.draft) = (check, draft)
         self.shards = shards
         self.cluster = cluster
         self.engine = engine
@@ -36,35 +38,51 @@ package final class DatasetService: DatasetDefinitions {
         self.tenant = tenant
     }
 
-    func stoppable(by check: @escaping StopCheck) -> DatasetService {
-        DatasetService(engine, relations, principals, tenant: tenant, cluster: cluster, shards: shards, check: check)
+    func stoppable(by check: @escaping StopCheck) -> DatasetService { copy(check, draft) }
+    func drafting(into draft: DefinitionDraft) -> DatasetService { copy(check, draft) }
+
+    private func copy(_ check: @escaping StopCheck, _ draft: DefinitionDraft?) -> DatasetService {
+        DatasetService(
+            engine, relations, principals, tenant: tenant, cluster: cluster, shards: shards, check: check, draft: draft)
+    }
+
+    func checkCommit(of draft: DefinitionDraft) throws(LeibrixError) { try engine.check(draft, of: tenant) }
+
+    func commit(_ draft: DefinitionDraft, storing: (@Sendable ([ControlWrite]) throws(LeibrixError) -> Void)?)
+        async throws(LeibrixError)
+    {
+        try await engine.commit(draft, of: tenant, storing: storing)
     }
 
     func createCatalog(_ name: String, options: [SpecOption]) async throws(LeibrixError) {
-        try await engine.createCatalog(tenant: tenant, name: name, options: options, check: check)
+        try await engine.createCatalog(tenant: tenant, name: name, options: options, in: draft, check: check)
     }
 
     func alterCatalog(_ name: String, options: [SpecOption], replacesAll: Bool) async throws(LeibrixError) {
         try await engine.alterCatalog(
-            tenant: tenant, name: name, options: options, replacesAll: replacesAll, check: check)
+            tenant: tenant, name: name, options: options, replacesAll: replacesAll, in: draft, check: check)
     }
 
-    package func catalog(_ name: String) -> CatalogSpec? { engine.catalogs(tenant: tenant).first { $0.name == name } }
+    package func catalog(_ name: String) -> CatalogSpec? {
+        engine.catalogs(tenant: tenant, in: draft).first { $0.name == name }
+    }
 
     package func tables(of catalog: String, in namespace: [String]) async throws(LeibrixError) -> [[String]] {
-        try await engine.tables(tenant: tenant, catalog: catalog, in: namespace, check: check)
+        try await engine.tables(tenant: tenant, catalog: catalog, in: namespace, draft: draft, check: check)
     }
 
     func enums(of catalog: String) async throws(LeibrixError) -> [SourceEnum] {
         try await engine.enums(tenant: tenant, catalog: catalog, check: check)
     }
 
-    func dropCatalog(_ name: String) async throws(LeibrixError) { try await engine.dropCatalog(tenant: tenant, name: name) }
+    func dropCatalog(_ name: String) async throws(LeibrixError) {
+        try await engine.dropCatalog(tenant: tenant, name: name, in: draft)
+    }
 
     func createDataset(_ name: String, source: [String], options: [SpecOption], tenant _: String) async throws(LeibrixError) {
         try checkCount()
         try await engine.createDataset(
-            tenant: tenant, name: name, source: source, options: completed(options), check: check)
+            tenant: tenant, name: name, source: source, options: completed(options), in: draft, check: check)
     }
 
     func importDataset(_ name: String, source: [String], options: [SpecOption], dependsOnRowsOnly: Bool)
@@ -94,12 +112,17 @@ package final class DatasetService: DatasetDefinitions {
 
     /// Throws `undefinedDataset`.
     private func key(_ name: String) throws(LeibrixError) -> TenantName {
-        try engine.requireKey(named: name, tenant: tenant)
+        if let key = keyIfAny(name) { return key }
+        return try engine.requireKey(named: name, tenant: tenant)
     }
 
-    private func keyIfAny(_ name: String) -> TenantName? { engine.key(named: name, tenant: tenant) }
+    private func keyIfAny(_ name: String) -> TenantName? {
+        draft == nil ? engine.key(named: name, tenant: tenant) : record(name)?.spec.key
+    }
 
-    private func record(_ name: String) -> DatasetRecord? { keyIfAny(name).flatMap(engine.record) }
+    private func record(_ name: String) -> DatasetRecord? { engine.record(named: name, tenant: tenant, in: draft) }
+
+    private var records: [DatasetRecord] { engine.datasets(tenant: tenant, in: draft) }
 
     /// A holder that has not heard of the revision yet refreshes the one before.
     private func refreshToCurrentRevision(_ key: TenantName) async throws(LeibrixError) {
@@ -143,7 +166,7 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     package func comment(on name: String, column: String?, text: String?) async throws(LeibrixError) {
-        try await engine.comment(on: key(name), column: column, text: text, check: check)
+        try await engine.comment(on: key(name), column: column, text: text, in: draft, check: check)
     }
 
     func createIndex(_ name: String, on dataset: String, column: String) async throws(LeibrixError) {
@@ -165,7 +188,7 @@ package final class DatasetService: DatasetDefinitions {
     func definition(of name: String) -> DatasetSpec? { record(name)?.spec }
 
     private func checkCount() throws(LeibrixError) {
-        if let most = principals.tenant(tenant)?.maxDatasets, engine.datasets(tenant: tenant).count >= most {
+        if let most = principals.tenant(tenant)?.maxDatasets, records.count >= most {
             throw LeibrixError(
                 .limitExceeded, "tenant \"\(tenant)\" has \(most) datasets already, its max_datasets",
                 hint: "Drop one, or ask an administrator to raise the bound.")
@@ -201,7 +224,7 @@ package final class DatasetService: DatasetDefinitions {
     func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError) {
         guard DatasetSpec.needsNewVersion(options), let old = definition(of: name) else {
             try checkUpkeep(options)
-            return try await engine.alterDataset(tenant: tenant, name: key(name).name, options: options)
+            return try await engine.alterDataset(tenant: tenant, name: key(name).name, options: options, in: draft)
         }
         // The new definition would not show a NULL for an option that is unknown, or needs a value.
         _ = try old.altered(by: options.filter { $0.value.isNull && !DatasetSpec.needsNewVersion([$0]) })
@@ -224,7 +247,7 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     func dropDataset(_ name: String) async throws(LeibrixError) {
-        try await engine.dropDataset(tenant: tenant, name: key(name).name)
+        try await engine.dropDataset(tenant: tenant, name: key(name).name, in: draft)
     }
 
     package func refreshDataset(_ name: String) async throws(LeibrixError) {
@@ -287,10 +310,15 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     package func isSharded(_ name: @autoclosure () -> String) -> Bool {
-        shards != nil && record(name())?.spec.isSharded == true
+        shards != nil && record(name())?.spec.isSharded == true && draft?.creates(name()) != true
     }
 
     package func notReady(_ name: String) -> LeibrixError? {
+        if draft?.creates(name) == true {
+            return LeibrixError(
+                .notReady, "dataset \"\(name)\" is not READY yet: it loads when its transaction has committed",
+                hint: "COMMIT, and wait for the load with REFRESH DATASET.")
+        }
         guard let key = keyIfAny(name), case .notReady(let error, _) = engine.readiness(tenant: tenant, name: key.name)
         else { return nil }
         return error
@@ -310,6 +338,7 @@ package final class DatasetService: DatasetDefinitions {
     var directoryVersion: UInt64 { relations.version }
 
     package var directory: DatasetDirectory {
+        guard draft?.isEmpty != false else { return DatasetDirectory(records) }
         // Read first: newer records may be kept under an older version, never the reverse.
         let version = directoryVersion
         if let kept = known.withLock({ $0 }), kept.version == version { return kept.directory }
@@ -321,7 +350,7 @@ package final class DatasetService: DatasetDefinitions {
     func changeAccess(_ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void)
         async throws(LeibrixError)
     {
-        try await engine.changeAccess(tenant: tenant, name: key(name).name, change)
+        try await engine.changeAccess(tenant: tenant, name: key(name).name, in: draft, change)
     }
 
     package var accelerator: Accelerator? { engine.accelerator }
@@ -344,16 +373,14 @@ package final class DatasetService: DatasetDefinitions {
     func hasEngine(_ name: String) -> Bool {
         keyIfAny(name).map { engine.hasEngine(tenant: tenant, name: $0.name) } ?? false
     }
-    func hasFallback(_ name: String) -> Bool {
-        keyIfAny(name).map { engine.hasFallback(tenant: tenant, name: $0.name) } ?? false
-    }
+    func hasFallback(_ name: String) -> Bool { record(name)?.spec.fallback ?? false }
 
     func openSource(_ names: [String]) async throws(LeibrixError) -> SourceLease {
         let keys: [String] = try names.map { (name) throws(LeibrixError) in try key(name).name }
-        return try await engine.openSource(tenant: tenant, datasets: keys)
+        return try await engine.openSource(tenant: tenant, datasets: keys, in: draft)
     }
 
-    var datasetNames: [String] { engine.datasets(tenant: tenant).map(\.spec.name) }
-    var catalogNames: [String] { engine.catalogs(tenant: tenant).map(\.name) }
+    var datasetNames: [String] { records.map(\.spec.name) }
+    var catalogNames: [String] { engine.catalogs(tenant: tenant, in: draft).map(\.name) }
     var relationVersion: UInt64 { relations.version }
 }

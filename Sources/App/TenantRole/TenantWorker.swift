@@ -2,6 +2,7 @@
 internal import Base
 internal import Catalog
 internal import ClusterStore
+internal import ControlStore
 internal import DatasetEngine
 internal import Doorway
 internal import EtcdClient
@@ -22,6 +23,7 @@ final class TenantWorker: Sendable {
         /// Changes that came while the engines were starting.
         var early: [JSON] = []
         var reported: Holdings?
+        var closedGate: CommitGate?
         var silentTicks = 0
     }
 
@@ -81,6 +83,7 @@ final class TenantWorker: Sendable {
         switch name {
         case "cluster.view": feed.receive(argument)
         case "cluster.change": state.withLock { enqueue(argument, &$0) }
+        case "cluster.gate": state.withLock { setGate(isOpen: argument.bool == true, &$0) }
         case "cluster.alive":
             state.withLock { $0.silentTicks = 0 }
             link.tell("cluster.alive")
@@ -91,6 +94,14 @@ final class TenantWorker: Sendable {
             state.withLock { ($0.assignments, $0.setsVersion) = (all, $0.setsVersion + 1) }
         default: break
         }
+    }
+
+    /// It opens behind the changes that are queued. A process that starts meanwhile may hear only of the opening.
+    private func setGate(isOpen: Bool, _ state: inout State) {
+        if let gate = state.closedGate.take() { changes.start { gate.open() } }
+        guard !isOpen else { return }
+        state.closedGate = state.running?.engines.parts.principals.gate(of: state.tenant)
+        state.closedGate?.close()
     }
 
     private func enqueue(_ json: JSON, _ state: inout State) {

@@ -134,6 +134,8 @@ package final class MirrorEngine: Sendable {
         return [LeibrixError(.objectInUse, "also \(isPaused ? "paused" : "resumed"), in the same catalog: \(names)")]
     }
 
+    package func follows(catalog: String) -> Bool { workers.withLock { $0?[catalog] != nil } }
+
     /// Before a catalog is dropped: the last chance to drop its slots. A source that is gone does not prevent it.
     package func release(catalog: String) async throws(LeibrixError) -> LeibrixError? {
         if let mirror = tables.catalog.tables.first(where: { $0.mirror?.catalog == catalog }) {

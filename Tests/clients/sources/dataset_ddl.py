@@ -157,11 +157,11 @@ with Server(program, folder) as server:
 
     @checked
     def _():
-        """only administrators, and no transaction block"""
+        """only administrators, and no import in a transaction block"""
         run("CREATE USER reader PASSWORD 'p'")
         for sql in "IMPORT DATASETS FROM lake", "ALTER CATALOG lake SET (skip = 1)", "COMMENT ON TABLE live IS 'x'":
             refused(server.connect("reader"), sql, "42501")
-            refused(server.connect(), "BEGIN; " + sql, "25001")
+        refused(server.connect(), "BEGIN; IMPORT DATASETS FROM lake", "25001")
         refused(server.connect("reader"), "SHOW TABLES FROM lake", "42501")
 
     @checked

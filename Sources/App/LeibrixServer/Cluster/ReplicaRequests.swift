@@ -18,8 +18,8 @@ final class ReplicaRequests: Sendable {
         advice = AdviceExchange(parts.datasets, homes)
         recipes = RecipeExchange(
             WorkerRecipes(tenants: parts.tenants, homes: homes, serves: parts.serves), parts.datasets, homes)
-        _ = parts.principals.follow { [weak recipes] write, _ in
-            if case .delete(.tenant(let name)) = write { recipes?.forget(name) }
+        _ = parts.principals.follow { [weak recipes] writes, _ in
+            for case .delete(.tenant(let name)) in writes { recipes?.forget(name) }
         }
     }
 

@@ -1,7 +1,8 @@
 // A worker's side of its tenants' processes. Each has its tenant's datasets, shards and copies of the home. The worker
 // keeps the lease, the listeners and the control store, and reports for all of them.
 //
-//   worker -> process   cluster.view, cluster.assignments, cluster.change, cluster.link, cluster.alive, cluster.leave
+//   worker -> process   cluster.view, cluster.assignments, cluster.change, cluster.gate, cluster.link, cluster.alive,
+//                       cluster.leave
 //   process -> worker   cluster.holdings, cluster.alive (notes), cluster.willRefresh (call)
 package import Base
 internal import Catalog
@@ -169,14 +170,22 @@ package final class WorkerTenants: Sendable {
         }
     }
 
-    package func forward(_ change: ClusterChange) {
+    /// A process learns of roles when the worker has applied the change, so its gate stays closed until then.
+    package func forward(_ change: ClusterChange, thenApply apply: () -> Void) {
+        var gated: Set<String> = []
         switch change {
         case .updated, .assigned: sendAssignments()
+        case .records(let writes): gated = writes.tenantsWithRolesAndDatasets
         default: break
         }
+        let processes = processes
+        let closed = processes.filter { gated.contains($0.share.tenant) }
+        for process in closed { process.tell("cluster.gate", .bool(false)) }
         for process in processes {
             if let own = change.json(keeping: process.share.isOwn) { process.tell("cluster.change", own) }
         }
+        apply()
+        for process in closed { process.tell("cluster.gate", .bool(true)) }
     }
 
     /// Starts the processes of tenants that have anything here, or are to.

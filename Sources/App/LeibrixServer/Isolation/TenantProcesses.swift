@@ -313,8 +313,8 @@ package final class TenantProcesses: Sendable {
 
     package func answer(_ name: String, _ argument: JSON, from process: TenantProcess) throws(LeibrixError) -> JSON {
         if let answer = try process.share.answer(name, argument) {
-            // The process must know a READY set that it has proposed before it hears that the commit is done.
-            if name == "store.commit" { worker?.sendAssignments() }
+            // The process must know its new datasets and READY sets before it hears that the commit is done.
+            if name == "store.commit" || name == "principals.commit" { worker?.sendAssignments() }
             return answer
         }
         let tenant = principals.tenant(process.tenant) ?? TenantRecord(name: process.tenant)

@@ -168,8 +168,8 @@ package final class ServerParts: Sendable {
         try tenants.start()
         sql.setKeeper(tenants)
         // Not a weak reference to `sql`, which would put each of its retains on the runtime's slow path.
-        _ = principals.follow { [weak self] write, _ in
-            if case .delete(.user(let name)) = write { self?.sql.terminateSessions(of: name) }
+        _ = principals.follow { [weak self] writes, _ in
+            for case .delete(.user(let name)) in writes { self?.sql.terminateSessions(of: name) }
         }
         publishGauges(onlyTenant: store == nil ? first : nil)
     }
@@ -259,6 +259,8 @@ package final class ServerParts: Sendable {
 
     /// Brings all parts to records that others of the cluster changed. Blocks.
     package func follow(_ writes: [ControlWrite]) {
+        let gates: [CommitGate] = writes.tenantsWithRolesAndDatasets.map(principals.gate)
+        for gate in gates { gate.close() }
         principals.follow(writes)
         datasets.follow(
             writes.filter { write in
@@ -267,6 +269,7 @@ package final class ServerParts: Sendable {
                 default: true
                 }
             })
+        for gate in gates { gate.open() }
         for write in writes {
             switch write {
             case .put(.tenant(let tenant)):

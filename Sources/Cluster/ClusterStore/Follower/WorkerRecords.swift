@@ -56,7 +56,8 @@ struct WorkerRecords: Sendable {
         for case .put(.setting(let name, let value)) in writes where name.hasPrefix(LastDatasetID.prefix) {
             try requireUnusedID(value, at: ControlKey.setting(name).path)
         }
-        let changesEpochs = writes.contains { if case .put(.epoch) = $0 { true } else { false } }
+        var withEpochs: Set<TenantName> = []
+        for case .put(.epoch(let epoch)) in writes { withEpochs.insert(epoch.datasetKey) }
         return try writes.map { (write) throws(LeibrixError) in
             guard case .put(.dataset(var record)) = write else { return write }
             let current = known[write.key.path].flatMap { ControlRecord(etcdValue: $0) }
@@ -64,7 +65,9 @@ struct WorkerRecords: Sendable {
                 guard superseded[write.key.path]?.contains(record.id) == true else { return write }
                 throw LeibrixError(.cancelled, "dataset \"\(record.spec.name)\" was dropped meanwhile")
             }
-            if changesEpochs, record.spec.revision <= defined.spec.revision { record.spec = defined.spec }
+            if withEpochs.contains(record.spec.key), record.spec.revision <= defined.spec.revision {
+                record.spec = defined.spec
+            }
             guard Self.follows(record, defined, among: writes) else {
                 throw LeibrixError(
                     .serializationFailure, "dataset \"\(record.spec.name)\" was renamed or replaced meanwhile",
@@ -178,7 +181,13 @@ struct WorkerRecords: Sendable {
     mutating func apply(_ writes: [ControlWrite]) {
         for write in writes {
             switch write {
-            case .put(.dataset(let record)): datasets[record.spec.key] = record
+            case .put(.dataset(let record)):
+                guard let old = datasets.updateValue(record, forKey: record.spec.key), old.id != record.id else {
+                    break
+                }
+                // One transaction has dropped a dataset, and created another with its key.
+                superseded[write.key.path, default: []].insert(old.id)
+                sets[record.spec.key] = nil
             case .put(.epoch(let epoch)): epochs[epoch.datasetKey, default: [:]][EpochKey(epochID: epoch.epochID, version: epoch.version)] = epoch
             case .delete(.dataset(let key)): datasets[key] = nil
             case .delete(.epoch(let key, let epochID, let version)): epochs[key]?[EpochKey(epochID: epochID, version: version)] = nil

@@ -69,30 +69,38 @@ struct LeaderRecords: Sendable {
     /// Throws `serializationFailure` when somebody else was faster, and `limitExceeded` beyond a tenant's bounds.
     func define(_ definitions: [LeaderRequest.Definition], _ keys: ClusterKeys) throws(LeibrixError) -> Change {
         var change = Change()
+        var growing: Set<String> = []
         for definition in definitions {
             guard values[definition.path] == definition.was else {
                 throw LeibrixError(
                     .serializationFailure, "\(definition.path) was changed through another worker meanwhile", hint: "Run the statement again.")
             }
             change.values[definition.path] = .some(definition.value)
+            if case .dataset(let old)? = parsed[definition.path], !Self.isRecord(definition.value, of: old) {
+                change.sets[old.spec.key] = .some(nil)
+                change.operations.append(.delete(.key(keys.set(old.spec.key))))
+            }
             guard let value = definition.value else {
                 change.operations.append(.delete(.key(keys.records + definition.path)))
-                if case .dataset(let record)? = definition.was.flatMap({ ControlRecord(etcdValue: $0) }) {
-                    change.sets[record.spec.key] = .some(nil)
-                    change.operations.append(.delete(.key(keys.set(record.spec.key))))
-                }
                 continue
             }
             guard let record = ControlRecord(etcdValue: value), record.key.path == definition.path else {
                 throw LeibrixError(.invalidValue, "the record for \(definition.path) cannot be read", hint: "Bring all masters and workers to one version.")
             }
             if definition.was == nil, case .dataset(let dataset) = record, dataset.spec.isNamed {
-                try admit(dataset.spec.key)
+                growing.insert(dataset.spec.tenant)
             }
             change.operations.append(.put(keys.records + definition.path, value))
         }
+        for tenant in growing { try requireDatasetLimit(of: tenant, after: change) }
         try requireUniqueNames(after: change)
         return change
+    }
+
+    /// False if the dataset is dropped, even where a new one gets its key.
+    private static func isRecord(_ value: String?, of dataset: DatasetRecord) -> Bool {
+        guard case .dataset(let record)? = value.flatMap({ ControlRecord(etcdValue: $0) }) else { return false }
+        return record.id == dataset.id
     }
 
     /// Keys do not show that two workers have given one name to two datasets.
@@ -119,18 +127,18 @@ struct LeaderRecords: Sendable {
     }
 
     /// Counted over all that the tenant has, through whichever worker it came.
-    private func admit(_ dataset: TenantName) throws(LeibrixError) {
-        guard let most = tenant(dataset.tenant)?.maxDatasets else { return }
-        let count = parsed.values.count {
-            if case .dataset(let record) = $0 {
-                record.spec.tenant == dataset.tenant && record.spec.isNamed
-            } else {
-                false
-            }
+    private func requireDatasetLimit(of name: String, after change: Change) throws(LeibrixError) {
+        guard let most = tenant(name)?.maxDatasets else { return }
+        let records: [ControlRecord] =
+            parsed.compactMap { change.values[$0] == nil ? $1 : nil }
+            + change.values.values.compactMap { $0.flatMap { ControlRecord(etcdValue: $0) } }
+        let count: Int = records.count {
+            if case .dataset(let record) = $0 { record.spec.tenant == name && record.spec.isNamed } else { false }
         }
-        guard count >= Int(most) else { return }
+        guard count > Int(most) else { return }
         throw LeibrixError(
-            .limitExceeded, "tenant \"\(dataset.tenant)\" has its \(most) datasets already", hint: "Drop one, or ask an administrator to raise max_datasets.")
+            .limitExceeded, "tenant \"\(name)\" has its \(most) datasets already",
+            hint: "Drop one, or ask an administrator to raise max_datasets.")
     }
 
     /// `floor`: what every new token is above. `isOutdated`: the worker runs a release before 0.8.

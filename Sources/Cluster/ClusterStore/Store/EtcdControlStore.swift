@@ -10,8 +10,10 @@ public import EtcdClient
 internal import Platform
 
 public final class EtcdControlStore: ControlStore {
-    /// etcd's own bound, unless it was told another.
-    static let operationsMax = 128
+    /// etcd's own bound, unless it was told another. It applies to a transaction and a nested one together.
+    private static let flatOperationsMax: Int = 128
+    private static let groupSize: Int = flatOperationsMax / 2
+    static let operationsMax: Int = groupSize * groupSize
     /// Ours of them: the note of who committed last.
     private static let ownOperations = 1
 
@@ -73,9 +75,18 @@ public final class EtcdControlStore: ControlStore {
                     hint: "Do it in smaller steps.")
             }
             let compares: [EtcdCompare] = [.value(keys.generation, String(right.generation)), .createRevision(keys.leader, right.revision)]
-            if let done = try attempt(compares + change.compares + given, operations, note) { return revision(done) }
+            if let done = try attempt(compares + change.compares + given, Self.grouped(operations), note) {
+                return revision(done)
+            }
             // A set can be read again and changed; what was given cannot.
             guard given.isEmpty else { throw LeibrixError(.cancelled, "what the change was for is gone") }
+        }
+    }
+
+    private static func grouped(_ operations: [EtcdOperation]) -> [EtcdOperation] {
+        guard operations.count > flatOperationsMax else { return operations }
+        return stride(from: 0, to: operations.count, by: groupSize).map {
+            .group(Array(operations[$0...].prefix(groupSize)))
         }
     }
 

@@ -65,6 +65,8 @@ public enum EtcdOperation: Sendable, Hashable {
     case put(String, String, lease: Int64 = 0)
     case delete(EtcdRange)
     case get(EtcdRange)
+    /// A nested transaction without comparisons.
+    case group([EtcdOperation])
 
     var json: JSON {
         switch self {
@@ -72,6 +74,7 @@ public enum EtcdOperation: Sendable, Hashable {
             ["request_put": ["key": .bytes(key), "value": .bytes(value), "lease": .string(String(lease))]]
         case .delete(let range): ["request_delete_range": .object(range.members)]
         case .get(let range): ["request_range": .object(range.members)]
+        case .group(let operations): ["request_txn": ["success": .array(operations.map(\.json))]]
         }
     }
 }

@@ -1,30 +1,17 @@
 public import Base
 public import Catalog
 internal import Columnar
-internal import ControlStore
 internal import DuckDBKit
 internal import Platform
 
 extension DatasetEngine {
-    /// Stores a change of a dataset's grants or policies. Throws `undefinedDataset` and what `change` throws.
+    /// Changes a dataset's grants or policies. Throws `undefinedDataset` and what `change` throws.
     public func changeAccess(
-        tenant: String, name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void
+        tenant: String, name: String, in draft: DefinitionDraft? = nil,
+        _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void
     ) async throws(LeibrixError) {
-        let key = TenantName(tenant, name)
-        try await ddlPool.run { [self] () throws(LeibrixError) in
-            try revising { () throws(LeibrixError) in
-                try committing { () throws(LeibrixError) in
-                    guard try requireDataset(key).replacement == nil else { throw Self.beingReplaced(key) }
-                    var record = try requireDataset(key).record
-                    let before = record.spec.access
-                    try change(&record.spec.access)
-                    guard record.spec.access != before else { return }
-                    record.spec.access.version += 1
-                    try store.commit([.put(.dataset(record))])
-                    redefine(in: tenant) { $0.datasets[key]?.record.spec.access = record.spec.access }
-                }
-            }
-        }
+        let record: DatasetRecord = try requireRecord(TenantName(tenant, name), in: draft)
+        try await stage(.changeAccess(record, change), of: tenant, in: draft)
     }
 
     /// leibrix.grants and leibrix.policies

@@ -2,27 +2,24 @@ public import Base
 public import Catalog
 internal import Columnar
 internal import ControlStore
-internal import Coordination
 internal import DuckDBKit
 internal import Platform
 internal import RemoteCalls
 
 extension DatasetEngine {
     /// Makes a dataset and begins its first load. Returns when the source's table and columns have been checked, or with
-    /// `wait` when the first set is READY.
+    /// `wait` when the first set is READY. In a draft, the load begins after the commit.
     ///
     /// Throws `duplicateRelation`, `undefinedCatalog`, `undefinedSourceTable`, `undefinedColumn`, `invalidOption`,
     /// `sourceUnavailable`; with `wait` also what failed the load (the dataset then exists, and is tried again).
     public func createDataset(
         tenant: String, name: String, source: [String], options: [SpecOption], wait: Bool = false,
-        picksEpochs: Bool = false, dependsOnRowsOnly: Bool = false,
+        picksEpochs: Bool = false, dependsOnRowsOnly: Bool = false, in draft: DefinitionDraft? = nil,
         check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
     ) async throws(LeibrixError) {
         let spec = try DatasetSpec.make(tenant: tenant, name: name, source: source, options: options)
-        guard self.key(named: name, tenant: tenant) == nil else {
-            throw Self.duplicate(name)
-        }
-        let catalog = try requireCatalog(spec.catalog)
+        guard record(named: name, tenant: tenant, in: draft) == nil else { throw Self.duplicate(name) }
+        let catalog = try requireCatalog(spec.catalog, in: draft)
         try requireSnapshots(for: spec, catalog)
         let asked = withDialect(spec, catalog)
         let found = try await loader.call(check: check) { [loader] (call) throws(LeibrixError) in
@@ -30,27 +27,28 @@ extension DatasetEngine {
         }
         // Only imports pick epochs.
         if picksEpochs { try found.protection.requireSameRowsForAll() }
-        let key: TenantName = try await ddlPool.run { [self] () throws(LeibrixError) -> TenantName in
-            var complete = try DatasetSpec.make(
-                tenant: tenant, name: name, source: source, options: options + found.epochOptions)
-            complete.dialect = asked.dialect
-            complete.adopt(found.schema)
-            if complete.onSchemaChange == .follow { complete.checkedColumns = found.columns }
-            complete.acceptsFilteredRows = asked.acceptsFilteredRows
-            complete.dependsOnRowsOnly = dependsOnRowsOnly
-            found.protection.apply(to: &complete, options: options)
-            complete.selection.widensColumns = asked.selection.widensColumns
-            // A dataset that was renamed or replaced may have kept this key.
-            let needsOwnKey: Bool = record(complete.key)?.spec.binding.changes ?? 0 > 0
-            try withNewID { (id) throws(LeibrixError) in
-                if needsOwnKey { complete.binding.storageName = "\(name)@\(id)" }
-                try admit(complete, newID: id)
-            }
-            announceDescriptions(of: tenant)
-            return complete.key
-        }
-        guard wait else { return request(key, isForced: false, waiter: nil) }
-        try await refreshDataset(tenant: tenant, name: key.name, check: check)
+        var complete = try DatasetSpec.make(
+            tenant: tenant, name: name, source: source, options: options + found.epochOptions)
+        complete.dialect = asked.dialect
+        complete.adopt(found.schema)
+        if complete.onSchemaChange == .follow { complete.checkedColumns = found.columns }
+        complete.acceptsFilteredRows = asked.acceptsFilteredRows
+        complete.dependsOnRowsOnly = dependsOnRowsOnly
+        found.protection.apply(to: &complete, options: options)
+        complete.selection.widensColumns = asked.selection.widensColumns
+        let id: Int64 = try await reserveID(tenant: tenant)
+        // A dataset that was renamed or replaced may have kept this key.
+        if record(complete.key)?.spec.binding.changes ?? 0 > 0 { complete.binding.storageName = "\(name)@\(id)" }
+        var created = DatasetRecord(spec: complete, columns: found.columns.columns, createdMicros: id)
+        created.origins = found.columns.origins
+        try await stage(.create(created), of: tenant, in: draft)
+        if wait { try await waitForLoad(of: complete.key, check: check) }
+    }
+
+    /// The first load has begun already, and may have ended.
+    private func waitForLoad(of key: TenantName, check: @escaping StopCheck) async throws(LeibrixError) {
+        try await waitForRefresh(tenant: key.tenant, name: key.name, check: check)
+        if let failure = failure(of: key) { throw failure }
     }
 
     func requireSnapshots(for spec: DatasetSpec, _ catalog: CatalogSpec) throws(LeibrixError) {
@@ -94,8 +92,7 @@ extension DatasetEngine {
     /// `newID` comes from `withNewID`. Another version of a dataset keeps that one's id.
     func admit(_ spec: DatasetSpec, newID: Int64, versionOf id: Int64? = nil) throws(LeibrixError) {
         let records = ([spec] + spec.shards).map { DatasetRecord(spec: $0, createdMicros: id ?? newID) }
-        let lastID: ControlRecord = .setting(
-            name: LastDatasetID.setting(tenant: ControlKey.part(spec.tenant)), value: String(newID))
+        let lastID: ControlRecord = Self.lastID(newID, tenant: spec.tenant)
         let refused = state.withLock { state -> String? in
             if spec.isNamed, state.key(named: TenantName(spec.tenant, spec.name)) != nil { return spec.name }
             if let taken = records.first(where: { state.datasets[$0.spec.key] != nil || state.catalogs[spec.catalog] == nil }) { return taken.spec.name }
@@ -115,40 +112,31 @@ extension DatasetEngine {
     }
 
     /// Throws `undefinedDataset`, `invalidOption`.
-    public func alterDataset(tenant: String, name: String, options: [SpecOption]) async throws(LeibrixError) {
-        let key = TenantName(tenant, name)
-        let before: String? = record(key)?.spec.loadOptions
-        try await update(key) { [self] spec throws(LeibrixError) in
-            var altered: DatasetSpec = try spec.altered(by: options)
+    public func alterDataset(tenant: String, name: String, options: [SpecOption], in draft: DefinitionDraft? = nil)
+        async throws(LeibrixError)
+    {
+        let found: DatasetRecord = try requireRecord(TenantName(tenant, name), in: draft)
+        let change = DefinitionChange.alter(found) { (own, catalog) throws(LeibrixError) in
+            var altered: DatasetSpec = try own.spec.altered(by: options)
             if altered.onSchemaChange != .follow {
                 altered.checkedColumns = nil
-            } else if altered.checkedColumns == nil, let own = record(key), !own.columns.isEmpty {
+            } else if altered.checkedColumns == nil, !own.columns.isEmpty {
                 // Workers that get a copy later must know which columns the rights were given for.
                 altered.checkedColumns = SourceColumns(own.columns, origins: own.origins)
             }
-            if let catalog = catalog(spec.catalog) {
+            if let catalog {
                 try SourceProtection.checkOption(of: altered, catalog)
                 try altered.checkStatisticsOption(catalog)
             }
-            return altered
+            own.spec = altered
         }
-        try await ddlPool.run { [self] () throws(LeibrixError) in announceDescriptions(of: tenant) }
-        guard let spec = record(key)?.spec,
-            spec.retain != nil || spec.loadOptions != before || failure(of: key)?.code == .incompatibleSchema
-        else { return }
-        for spec in [spec] + spec.shards { request(spec.key, isForced: false, waiter: nil) }
+        try await stage(change, of: tenant, in: draft)
     }
 
-    /// Takes the dataset away at once; its memory and files go when the last statement that reads it ends.
-    /// Throws `undefinedDataset`.
-    public func dropDataset(tenant: String, name: String) async throws(LeibrixError) {
-        let key = TenantName(tenant, name)
-        let others: [DatasetRecord] = try requireWhole(key).isNamed ? otherVersions(of: key) : []
-        try await ddlPool.run { [self] () throws(LeibrixError) in
-            try drop(key)
-            // One that is left is dropped by the workers, as after a failed statement.
-            for other in others { try? drop(other.spec.key) }
-        }
+    /// Takes the dataset away, with its other versions. Its memory and files go when the last statement that reads it
+    /// ends. Throws `undefinedDataset`.
+    public func dropDataset(tenant: String, name: String, in draft: DefinitionDraft? = nil) async throws(LeibrixError) {
+        try await stage(.drop(requireRecord(TenantName(tenant, name), in: draft)), of: tenant, in: draft)
     }
 
     /// Asks the source now and waits until the dataset is what the source has, or the error why it is not.

@@ -6,30 +6,40 @@ internal import DuckDBKit
 internal import Platform
 
 extension DatasetEngine {
-    /// `replaced`: names whose records are those of newer datasets by now, and stay.
-    func drop(_ key: TenantName, replaced: Set<TenantName> = []) throws(LeibrixError) {
-        var gone: DatasetState?
+    func drop(_ key: TenantName) throws(LeibrixError) {
+        var gone: [DatasetState] = []
         try committing { () throws(LeibrixError) in
-            let dataset = try requireDataset(key)
-            var writes: [ControlWrite] = ([key] + dataset.spec.shards.map(\.key)).filter { !replaced.contains($0) }.map { .delete(.dataset($0)) }
-            for epoch in dataset.epochs.values {
-                guard epoch.machine.state == .ready else {
-                    writes.append(.delete(.epoch(key, epochID: epoch.record.epochID, version: epoch.record.version)))
-                    continue
-                }
-                writes.append(.put(.epoch(Self.retired(epoch.record, "its dataset was dropped"))))
+            let keys: [TenantName] = [key] + (try requireDataset(key).spec.shards.map(\.key))
+            try store.commit(keys.map { .delete(.dataset($0)) } + epochWrites(dropping: keys))
+            gone = redefine(in: key.tenant, removing: keys) { _ in }
+        }
+        endWork(of: gone)
+    }
+
+    /// READY epochs stay recorded until their last reader ends.
+    func epochWrites(dropping keys: [TenantName]) -> [ControlWrite] {
+        let epochs: [ResidentEpoch] = state.withLock { state in
+            keys.flatMap { state.datasets[$0].map { Array($0.epochs.values) } ?? [] }
+        }
+        return epochs.map { epoch in
+            let record: EpochRecord = epoch.record
+            guard epoch.machine.state == .ready else {
+                return .delete(.epoch(record.datasetKey, epochID: record.epochID, version: record.version))
             }
-            try store.commit(writes)
-            gone = takeAway(key)
+            return .put(.epoch(Self.retired(record, "its dataset was dropped")))
         }
-        gone?.running?.interrupt()
-        for waiter in gone?.lane.abandoned() ?? [] {
-            waiter(.failure(LeibrixError(.undefinedDataset, "dataset \"\(key.name)\" was dropped", hint: "CREATE DATASET makes it anew.")))
+    }
+
+    /// Ends the loads of dropped datasets, and the statements that wait for them.
+    func endWork(of gone: [DatasetState]) {
+        for var dataset in gone {
+            let key: TenantName = dataset.spec.key
+            dataset.running?.interrupt()
+            let error = LeibrixError(
+                .undefinedDataset, "dataset \"\(key.name)\" was dropped", hint: "CREATE DATASET makes it anew.")
+            for waiter in dataset.lane.abandoned() { waiter(.failure(error)) }
+            Log.info("dataset.dropped", .text("tenant", key.tenant), .text("dataset", key.name))
         }
-        // Their records went with this one; their epochs are left.
-        for shard in gone?.spec.shards ?? [] { try? drop(shard.key, replaced: replaced) }
-        gone = nil
-        Log.info("dataset.dropped", .text("tenant", key.tenant), .text("dataset", key.name))
     }
 
     static func retired(_ record: EpochRecord, _ reason: String) -> EpochRecord {
@@ -39,19 +49,31 @@ extension DatasetEngine {
         return record
     }
 
-    /// Out of memory and out of the attached instances; a load that runs finds it gone.
-    private func takeAway(_ key: TenantName) -> DatasetState? {
-        var gone: DatasetState?
+    /// Removes datasets and makes another change, as one step of the state. Returns the removed ones; a load that runs
+    /// finds them gone.
+    func redefine(in tenant: String, removing keys: [TenantName], _ change: (inout EngineState) -> Void)
+        -> [DatasetState]
+    {
+        var gone: [DatasetState] = []
         var unpinned: [EpochVersion] = []
         publishing.withLock { _ in
+            // The rows go first: without its record, a relation would have no grants and policies.
+            let (specs, executors) = state.withLock { state in
+                (keys.compactMap { state.datasets[$0]?.spec }.filter(\.isNamed), state.executors(of: tenant))
+            }
+            for executor in executors where !specs.isEmpty {
+                publish(specs.map { .drop(dataset: $0.name) }, to: executor)
+            }
             state.withLock { state in
-                gone = state.datasets.removeValue(forKey: key)
-                for (version, epoch) in gone?.epochs ?? [:] where epoch.machine.state == .ready {
+                gone = keys.compactMap { state.datasets.removeValue(forKey: $0) }
+                for (version, epoch) in gone.flatMap(\.epochs) where epoch.machine.state == .ready {
                     if Self.retire(version, epoch, "its dataset was dropped", &state) { unpinned.append(version) }
                 }
+                change(&state)
             }
-            announce(nil, of: gone?.spec)
+            announceDescriptions(of: tenant)
         }
+        ProcessActivity.note()
         startDeleting(unpinned)
         return gone
     }

@@ -9,19 +9,41 @@ extension DatasetEngine {
     /// Brings the engine to records that others changed and that are in the store already. Blocks.
     public func follow(_ writes: [ControlWrite]) {
         followBindings(writes)
+        let byTenant: [String?: [ControlWrite]] = Dictionary(grouping: writes, by: \.key.definingTenant)
+        for case (let tenant?, let own) in byTenant { follow(own, of: tenant) }
+    }
+
+    /// As one publication, since the writes may be those of one transaction.
+    private func follow(_ writes: [ControlWrite], of tenant: String) {
+        var (dropped, put): ([TenantName], [DatasetRecord]) = ([], [])
+        var catalogs: [TenantName: CatalogSpec?] = [:]
         for write in writes {
             switch write {
-            case .put(.catalog(let spec)): follow(spec.key, spec)
-            case .delete(.catalog(let key)): follow(key, nil)
-            case .put(.dataset(let record)): follow(record)
-            case .delete(.dataset(let key)):
-                // The records are gone already, and the names may be those of newer datasets by now.
-                let replaced = Set([key] + (record(key)?.spec.shards.map(\.key) ?? []))
-                // Its own DROP may have been faster.
-                _ = Self.caught { () throws(LeibrixError) in try drop(key, replaced: replaced) }
+            case .put(.catalog(let spec)): catalogs[spec.key] = spec
+            case .delete(.catalog(let key)): catalogs[key] = .some(nil)
+            case .put(.dataset(let record)): put.append(record)
+            case .delete(.dataset(let key)): dropped.append(key)
             default: break
             }
         }
+        let replacesCatalog: Bool = catalogs.contains { key, spec in catalog(key).map { $0 != spec } == true }
+        func adopt(_ state: inout EngineState) {
+            for (key, spec) in catalogs { state.catalogs[key] = spec }
+            for record in put { state.follow(record, nowMS: steadyMS) }
+        }
+        if dropped.isEmpty {
+            redefine(in: tenant, adopt)
+        } else {
+            var gone: [DatasetState] = []
+            try? committing {
+                // If this fails, the next start finds epochs without a dataset, and deletes them.
+                if case let epochs = epochWrites(dropping: dropped), !epochs.isEmpty { _ = try? store.commit(epochs) }
+                gone = redefine(in: tenant, removing: dropped, adopt)
+            }
+            endWork(of: gone)
+        }
+        if replacesCatalog { loader.forget(tenant: tenant) }
+        for record in put { catchUp(record.spec.key) }
     }
 
     /// All changes of names come first and at once, since one version may take the name that another gives up.
@@ -42,27 +64,6 @@ extension DatasetEngine {
             }
         }
         if !rebound.isEmpty { rebind(dropped + rebound) }
-    }
-
-    private func follow(_ key: TenantName, _ spec: CatalogSpec?) {
-        let old = state.withLock { state in
-            defer { state.catalogs[key] = spec }
-            return state.catalogs[key]
-        }
-        if let old, old != spec { loader.forget(tenant: key.tenant) }
-    }
-
-    private func follow(_ record: DatasetRecord) {
-        let key = record.spec.key
-        redefine(in: key.tenant) { state in
-            guard let known = state.datasets[key], known.record.createdMicros == record.createdMicros else { return state.add(record, nowMS: steadyMS) }
-            guard known.spec != record.spec || known.schedule.periodMS != record.spec.refreshMS else { return }
-            // What failed was the old definition.
-            if known.spec.revision != record.spec.revision { state.datasets[key]?.failure = nil }
-            state.datasets[key]?.record.spec = record.spec
-            state.datasets[key]?.schedule = PollSchedule(periodMS: record.spec.refreshMS, nowMS: steadyMS)
-        }
-        catchUp(key)
     }
 
     /// Asks the source of a dataset that is to be held here whether there is something newer.
@@ -118,4 +119,16 @@ extension DatasetEngine {
 
     /// All datasets there are, of every tenant.
     public var known: [TenantName] { state.withLock { $0.datasets.keys.sorted() } }
+}
+
+extension EngineState {
+    fileprivate mutating func follow(_ record: DatasetRecord, nowMS: Int64) {
+        let key: TenantName = record.spec.key
+        guard let known = datasets[key], known.record.id == record.id else { return add(record, nowMS: nowMS) }
+        guard known.spec != record.spec || known.schedule.periodMS != record.spec.refreshMS else { return }
+        // What failed was the old definition.
+        if known.spec.revision != record.spec.revision { datasets[key]?.failure = nil }
+        datasets[key]?.record.spec = record.spec
+        datasets[key]?.schedule = PollSchedule(periodMS: record.spec.refreshMS, nowMS: nowMS)
+    }
 }

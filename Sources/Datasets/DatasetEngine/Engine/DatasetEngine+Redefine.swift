@@ -31,33 +31,22 @@ extension DatasetEngine {
             writes.append(.put(.dataset(record)))
         }
         try store.commit(writes)
-        state.withLock { state in
-            for spec in [spec] + spec.shards {
-                state.datasets[spec.key]?.record.spec = spec
-                // A new schedule forgets that a failed load is to be tried again.
-                guard state.datasets[spec.key]?.schedule.periodMS != spec.refreshMS else { continue }
-                state.datasets[spec.key]?.schedule = PollSchedule(periodMS: spec.refreshMS, nowMS: steadyMS)
-            }
-        }
+        state.withLock { for spec in [spec] + spec.shards { $0.alter(spec, nowMS: steadyMS) } }
     }
 
     /// Without a column, on the dataset itself. A nil text removes the comment.
     public func comment(
-        on key: TenantName, column: String?, text: String?,
+        on key: TenantName, column: String?, text: String?, in draft: DefinitionDraft? = nil,
         check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
     ) async throws(LeibrixError) {
         // Columns are known once the first load is over.
-        if column != nil, record(key)?.columns.isEmpty == true {
+        if column != nil, try requireRecord(key, in: draft).columns.isEmpty {
             try await waitForRefresh(tenant: key.tenant, name: key.name, check: check)
         }
-        let columns = try requireDataset(key).record.columns
-        let name = try column.map { name throws(LeibrixError) in try EpochKeys.column(name, columns).name }
-        try await update(key) { spec in
-            var spec = spec
-            spec.comments[name ?? ""] = text
-            return spec
-        }
-        try await ddlPool.run { [self] () throws(LeibrixError) in announceDescriptions(of: key.tenant) }
+        let record: DatasetRecord = try requireRecord(key, in: draft)
+        let name = try column.map { name throws(LeibrixError) in try EpochKeys.column(name, record.columns).name }
+        let change = DefinitionChange.alter(record) { record, _ in record.spec.comments[name ?? ""] = text }
+        try await stage(change, of: key.tenant, in: draft)
     }
 
     /// pg_catalog is cached until the next publication.

@@ -26,11 +26,7 @@ extension DatasetEngine {
     /// Changes definitions and the catalogs' versions as one publication. Otherwise `versions` could show a REVOKE that
     /// sessions, which cache grants by those versions, do not apply yet.
     func redefine(in tenant: String, _ change: (inout EngineState) -> Void) {
-        publishing.withLock { _ in
-            state.withLock { change(&$0) }
-            announceDescriptions(of: tenant)
-        }
-        ProcessActivity.note()
+        _ = redefine(in: tenant, removing: [], change)
     }
 
     /// Waits for a publication that is under way: a statement may see its snapshot before the catalog's version grows.

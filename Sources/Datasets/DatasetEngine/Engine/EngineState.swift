@@ -45,6 +45,13 @@ struct EngineState: Sendable {
         datasets[record.spec.key] = DatasetState(record: record, generation: lastGeneration, nowMS: nowMS)
     }
 
+    mutating func alter(_ spec: DatasetSpec, nowMS: Int64) {
+        datasets[spec.key]?.record.spec = spec
+        // A new schedule forgets that a failed load is to be tried again.
+        guard datasets[spec.key]?.schedule.periodMS != spec.refreshMS else { return }
+        datasets[spec.key]?.schedule = PollSchedule(periodMS: spec.refreshMS, nowMS: nowMS)
+    }
+
     /// Reads `LastDatasetID` from the store's settings.
     mutating func noteUsedIDs(_ settings: [String: String]) {
         for (name, value) in settings where name.hasPrefix(LastDatasetID.prefix) {

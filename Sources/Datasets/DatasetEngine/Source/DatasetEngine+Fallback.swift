@@ -4,11 +4,6 @@ internal import Catalog
 internal import Platform
 
 extension DatasetEngine {
-    /// Whether a dataset may be answered by its source; false for a name that is none.
-    public func hasFallback(tenant: String, name: String) -> Bool {
-        state.withLock { $0.datasets[TenantName(tenant, name)]?.spec.fallback ?? false }
-    }
-
     /// Whether its source is an engine that runs queries itself.
     public func hasEngine(tenant: String, name: String) -> Bool {
         [.starrocks, .trino, .postgres, .mysql].contains(
@@ -17,11 +12,22 @@ extension DatasetEngine {
 
     /// The way to these datasets as their sources have them now, for one description or one answer. Throws
     /// `undefinedDataset`, `queueFull` while a catalog is at its limits, and `sourceUnavailable`.
-    public func openSource(tenant: String, datasets names: [String]) async throws(LeibrixError) -> SourceLease {
-        let found = try names.map { (name) throws(LeibrixError) in try requireDataset(TenantName(tenant, name)) }
+    public func openSource(tenant: String, datasets names: [String], in draft: DefinitionDraft? = nil)
+        async throws(LeibrixError) -> SourceLease
+    {
+        let found: [DatasetState] = try names.map { (name) throws(LeibrixError) in
+            let key = TenantName(tenant, name)
+            guard let draft, case let record = try requireRecord(key, in: draft), draft.creates(record.spec.name) else {
+                return try requireDataset(key)
+            }
+            let unloaded = DatasetRecord(spec: record.spec, createdMicros: record.id)
+            return DatasetState(record: unloaded, generation: 0, nowMS: steadyMS)
+        }
         let records = found.map(\.record)
         let epochs = found.map { $0.isPartial && $0.published != nil ? SplitRead.message($0.ready) : .null }
-        let catalogs = try records.map { (record) throws(LeibrixError) in try requireCatalog(record.spec.catalog) }
+        let catalogs = try records.map { (record) throws(LeibrixError) in
+            try requireCatalog(record.spec.catalog, in: draft)
+        }
         let permit = try loader.gates.enter(Set(catalogs), configuration.clock)
         return try await ddlPool.run { [self] () throws(LeibrixError) in
             for catalog in Set(catalogs) { try configuration.check(catalog) }

@@ -3,7 +3,10 @@ internal import Base
 extension Parser {
     /// Behind CREATE, ALTER or DROP; nil, with nothing read, for a statement that is not about row policies.
     mutating func policy(_ verb: String) throws(LeibrixError) -> PolicyStatement? {
-        guard ["create", "alter", "drop"].contains(verb), accept("policy") else {
+        var ahead: Parser = self
+        let orReplace: Bool = verb == "create" && ahead.accept("or", "replace") && ahead.accept("policy")
+        if orReplace { self = ahead }
+        guard ["create", "alter", "drop"].contains(verb), orReplace || accept("policy") else {
             return verb == "alter" ? try rowSecurity() : nil
         }
         let isLenient = try verb == "drop" ? ifExists() : false
@@ -12,6 +15,7 @@ extension Parser {
         var policy = PolicyStatement(
             tag: "\(verb.uppercased()) POLICY", relation: try objectName("a table or dataset"), action: .alter(name),
             isLenient: isLenient)
+        policy.orReplace = orReplace
         if verb == "drop" {
             policy.action = .drop(name, ifExists: isLenient)
             _ = cascade()

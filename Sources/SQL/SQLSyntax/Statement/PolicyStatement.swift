@@ -22,4 +22,6 @@ public struct PolicyStatement: Sendable, Hashable {
     public var check: String?
     /// IF EXISTS: a missing relation is no error.
     public var isLenient = false
+    /// CREATE OR REPLACE
+    public var orReplace: Bool = false
 }

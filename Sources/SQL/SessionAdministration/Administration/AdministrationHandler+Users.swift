@@ -104,15 +104,6 @@ extension AdministrationHandler {
     }
 }
 
-extension AdministrationStatement {
-    var changesUsers: Bool {
-        switch self {
-        case .createUser, .alterUser, .alterUserSetting, .dropUser, .grant, .revoke: true
-        default: false
-        }
-    }
-}
-
 extension UserAttributes {
     /// RFC 5802's and PostgreSQL's usual number of iterations.
     private static let iterations = 4_096

@@ -15,7 +15,7 @@ internal import TableEngine
 struct AdministrationHandler: StatementWork {
     let context: StatementContext
 
-    /// Administrators only. No transaction takes back what the control store has, so only changes of users, which wait for the commit, stand in a block.
+    /// Administrators only.
     func administer(_ statement: AdministrationStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
         try authorize(statement)
         return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
@@ -32,7 +32,8 @@ struct AdministrationHandler: StatementWork {
 
     func authorize(_ statement: AdministrationStatement) throws(LeibrixError) {
         let isAllowed = context.users.user(context.user.name)?.mayRun(statement) == true
-        try context.privileges.authorize(tag: statement.tag, isAllowed: isAllowed, changesUsers: statement.changesUsers)
+        let isTransactional: Bool = try statement.effect(in: context) == .transactional
+        try context.privileges.authorize(tag: statement.tag, isAllowed: isAllowed, isTransactional: isTransactional)
     }
 
     private func apply(_ statement: AdministrationStatement) async throws(LeibrixError) -> LeibrixError? {
@@ -45,7 +46,7 @@ struct AdministrationHandler: StatementWork {
         case .dropDatabase(let name, let ifExists, let isForced): return try await DatabaseHandler(context).dropDatabase(name, ifExists, isForced)
         default: break
         }
-        guard let datasets = context.server.datasets else {
+        guard let datasets = context.datasetsForChange() else {
             throw LeibrixError(.notSupported, "this database has no datasets", hint: "Connect to database \(SQLServerConfiguration.firstDatabase).")
         }
         switch statement {
@@ -85,6 +86,7 @@ struct AdministrationHandler: StatementWork {
             let dataset = try context.names.requireDataset(name)
             try PolicyGuard(context).refuse(dropOf: dataset)
             try await datasets.dropDataset(dataset.key)
+            try context.showOwnRelations()
             return DatasetReaders(context: context, dataset: dataset).dropWarning
         case .refreshDataset(let name, let isFull):
             try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
@@ -139,6 +141,7 @@ struct AdministrationHandler: StatementWork {
                 try keeper?.check(tenant)
                 try principals.createTenant(tenant)
             }
+            context.work.undo.steps.append { () async throws(LeibrixError) in try await dropTenant(name.name) }
         case .alterTenant(let name, let options):
             let options = options.map(\.spec)
             try await blocking { () throws(LeibrixError) in
@@ -149,11 +152,8 @@ struct AdministrationHandler: StatementWork {
             }
         case .dropTenant(let name, let ifExists):
             if ifExists, principals.tenant(name.name) == nil { return missing("tenant", name) }
-            try await blocking { () throws(LeibrixError) in
-                try keeper?.tenantWillDrop(name.name)
-                try principals.dropTenant(name.name)
-                keeper?.tenantDropped(name.name)
-            }
+            try context.requireLastOfMessage(statement.tag)
+            try await dropTenant(name.name)
         case .createUser(let name, let ifNotExists, let attributes, _): return try await createUser(name, ifNotExists, attributes)
         case .alterUser(let name, let attributes, _): try await alterUser(name, attributes)
         case .dropUser(let names, let ifExists, _): return try await dropUsers(names, ifExists)
@@ -162,6 +162,15 @@ struct AdministrationHandler: StatementWork {
         default: break
         }
         return nil
+    }
+
+    private func dropTenant(_ name: String) async throws(LeibrixError) {
+        let (principals, keeper) = (context.server.principals, context.server.tenantKeeper)
+        try await blocking { () throws(LeibrixError) in
+            try keeper?.tenantWillDrop(name)
+            try principals.dropTenant(name)
+            keeper?.tenantDropped(name)
+        }
     }
 
     private func dropUsers(_ names: [Identifier], _ ifExists: Bool) async throws(LeibrixError) -> LeibrixError? {
@@ -198,7 +207,13 @@ struct AdministrationHandler: StatementWork {
         return notice
     }
 
-    func make(_ change: UserChange) async throws(LeibrixError) { try await context.users.make(change, isInBlock: context.transaction.isBlock) }
+    func make(_ change: UserChange) async throws(LeibrixError) {
+        try context.users.make(change)
+        // System tables show stored roles, and the rest of the message may look there.
+        if !context.transaction.isBlock, context.transaction.hasLaterStatements {
+            try await context.users.reserveNewRoles()
+        }
+    }
 
     func checkRoles(_ roles: [Identifier], of name: Identifier) throws(LeibrixError) {
         for role in roles {

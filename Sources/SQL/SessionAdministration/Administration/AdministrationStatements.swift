@@ -6,6 +6,7 @@ internal import SQLSyntax
 internal import SessionChanges
 package import SessionCore
 internal import SessionDefinitions
+internal import TableEngine
 
 /// Users, tenants, databases, grants and policies; catalogs and datasets; streams, mirrors and subscriptions.
 package struct AdministrationStatements: StatementFamily {
@@ -43,13 +44,20 @@ package struct AdministrationStatements: StatementFamily {
         let context = session.context
         switch parsed.statement {
         case .stream(let statement):
+            if statement.needsCommit(of: context) { try await context.commitEarlierStatements() }
             try await context.willDefine(parsed.statement)
             return try await StreamHandler(context).performStream(statement, parsed)
         case .administration(let statement):
             if let done = try await performOnParameter(statement, parsed, context) { return done }
             if let done = try await AccessHandler(context).perform(parsed) { return done }
+            let effect: StatementEffect = try statement.effect(in: context)
+            if effect.needsCommit(of: context.work) { try await context.commitEarlierStatements() }
             try await context.willDefine(parsed.statement)
-            return try await administer(statement, parsed, context)
+            let execution: SQLExecution = try await administer(statement, parsed, context)
+            if effect == .commits, context.tables?.hasDefined == true || context.work.hasControlChanges {
+                try await context.commitEarlierStatements()
+            }
+            return execution
         default: return nil
         }
     }
@@ -79,21 +87,6 @@ package struct AdministrationStatements: StatementFamily {
         default: try await AdministrationHandler(context).administer(statement, parsed)
         }
     }
-
-    package func prepareCommit(in session: SQLSession) async throws(LeibrixError) -> (any PreparedCommit)? {
-        let changes = session.work.accessChanges
-        return changes.isEmpty ? nil : AccessCommit(handler: AccessHandler(session.context), changes: changes)
-    }
-}
-
-/// Grants and policies on datasets, which are stored after the tables' commit.
-private struct AccessCommit: PreparedCommit {
-    let handler: AccessHandler
-    let changes: [AccessChange]
-
-    func finish(isCommitted: Bool) async {}
-
-    func publish() async throws(LeibrixError) { try await handler.store(changes) }
 }
 
 extension StatementPlan {

@@ -34,7 +34,16 @@ struct DatabaseHandler: StatementWork {
         }
         record.collation = try await collation(options, copying: template.flatMap(tenant.database))
         let (made, source, keeper) = (record, template, try requireKeeper())
-        try await AdministrationHandler(context).blocking { () throws(LeibrixError) in try keeper.createDatabase(made, of: tenant.name, copying: source) }
+        let handler = AdministrationHandler(context)
+        try await context.users.reserveNewRoles()
+        try await handler.blocking { () throws(LeibrixError) in
+            try keeper.createDatabase(made, of: tenant.name, copying: source)
+        }
+        context.work.undo.steps.append { () async throws(LeibrixError) in
+            try await handler.blocking { () throws(LeibrixError) in
+                try keeper.dropDatabase(made.name, of: tenant.name, isForced: false)
+            }
+        }
     }
 
     /// The default collation that the options ask for; nil for the order of bytes. A copy has its template's.
@@ -143,6 +152,7 @@ struct DatabaseHandler: StatementWork {
         guard context.user.isAdministrator || tenant.database(name.name)?.owner == context.user.name else {
             throw LeibrixError(.permissionDenied, "must be owner of database \(name.name)", hint: "Ask its owner, or an administrator.", position: name.position)
         }
+        try context.requireLastOfMessage("DROP DATABASE")
         let keeper = try requireKeeper()
         try await AdministrationHandler(context).blocking { () throws(LeibrixError) in try keeper.dropDatabase(name.name, of: tenant.name, isForced: isForced) }
         return nil

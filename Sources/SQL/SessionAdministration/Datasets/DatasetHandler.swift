@@ -141,7 +141,7 @@ struct DatasetHandler: StatementWork {
         let policies = try PolicyGuard(context).changes(renaming: old, to: new)
         if context.datasetDirectory.dataset(schema: old.schema, name: old.name)?.spec.access.filtersRows == true {
             // A published page's running statement must notice the rename, even if the name is given back meanwhile.
-            try await datasets.changeAccess(old.key) { $0.version += 1 }
+            try await context.server.datasets?.changeAccess(old.key) { $0.version += 1 }
         }
         try await DatasetReaders(context: context, dataset: old).follow(to: new)
         try await datasets.renameDataset(old.key, to: new.key)

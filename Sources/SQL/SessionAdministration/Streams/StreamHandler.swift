@@ -65,7 +65,6 @@ package struct StreamHandler: StatementWork {
             object.declared = (plan?.columns ?? []).filter { $0.declared != nil }.map { ColumnDefinition($0.name, showing: $0) }
             try checkLateName(create)
             try await TablePolicyHandler(context).reconcileHostViews()
-            let isNew: Bool = host.object(name.name) == nil
             let hasLostEvents = try await host.pool.run { () throws(LeibrixError) in
                 create.isView && host.object(name.name).map(ViewMaintenance(host).readsEvents) == true
             }
@@ -73,7 +72,6 @@ package struct StreamHandler: StatementWork {
             do throws(LeibrixError) { try await made(object, create.name, create.orReplace, query, host) } catch {
                 return try await ComputedViewHandler(context).computed(create, object, parsed, host, instead: error)
             }
-            if create.isView, isNew { dropOnFailure(view: name.name, host) }
             try await TablePolicyHandler(context).reconcileHostViews(changed: name.name)
             return ViewMaintenance(host).notices(of: name.name, hasLostEvents: hasLostEvents)
                 + host.missedRows(of: name.name)
@@ -113,15 +111,20 @@ package struct StreamHandler: StatementWork {
         return []
     }
 
-    /// A view that reads a source stays, since it alone may hold rows that have arrived meanwhile. So does one behind a
-    /// DROP, which cannot be undone: it may be the successor of what is gone.
-    private func dropOnFailure(view name: String, _ host: StreamHost) {
-        guard !context.work.undo.hasDroppedStreams, let number = host.object(name)?.number else { return }
+    /// A view that reads an older source stays, since it alone may hold rows that have arrived meanwhile. So does all
+    /// behind a DROP, which cannot be undone: it may be the successor of what is gone.
+    private func dropOnFailure(_ name: String, _ host: StreamHost) {
+        guard !context.work.undo.hasDroppedStreams, let made = host.object(name) else { return }
+        let newStreams: Set<String> = context.work.undo.newStreams
+        context.work.undo.newStreams.insert(name.lowercased())
         context.work.undo.steps.append { [context] () async throws(LeibrixError) in
-            let view: StreamObject? = try await host.pool.run { () throws(LeibrixError) in
-                host.object(name).flatMap { $0.number != number || ViewMaintenance(host).readsEvents($0) ? nil : $0 }
+            let object: StreamObject? = try await host.pool.run { () throws(LeibrixError) in
+                guard let object = host.object(name), object.number == made.number else { return nil }
+                let holdsEvents: Bool =
+                    object.kind == .view && ViewMaintenance(host).readsEvents(object, besides: newStreams)
+                return holdsEvents ? nil : object
             }
-            if let view { try await MaterializedViewHandler(context).drop(view, cascade: false, isDeferred: false) }
+            if let object { try await MaterializedViewHandler(context).drop(object, cascade: false, isDeferred: false) }
         }
     }
 
@@ -153,9 +156,11 @@ package struct StreamHandler: StatementWork {
             } else if let input = object.input {
                 try context.privileges.requireReadable(stream: input, host)
             }
+            let isNew: Bool = host.object(object.name) == nil
             try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
                 try await RemoteDefinition(host).create(object, orReplace: orReplace, check: check)
             }
+            if isNew { dropOnFailure(object.name, host) }
         } catch {
             throw Self.told(error, query, name)
         }
@@ -430,6 +435,9 @@ package struct StreamHandler: StatementWork {
 
     private func drop(_ drop: DropStreams, _ parsed: ParsedQuery, _ host: StreamHost) async throws(LeibrixError) -> [LeibrixError] {
         let kind = StreamObject.Kind(drop.kind)
+        if kind != .view, drop.names.contains(where: { context.names.streamObject($0) != nil }) {
+            try context.requireLastOfMessage("DROP \(drop.kind.rawValue)")
+        }
         let isDeferred = MaterializedViewHandler(context).isInTransaction
         let (names, dropped) = try await ComputedViewHandler(context).dropComputed(drop, parsed)
         var notices = dropped

@@ -1,6 +1,7 @@
 public import Acceleration
 public import Base
 public import Catalog
+public import ControlStore
 public import DatasetEngine
 
 /// What the SQL layer asks of the engine behind catalogs and datasets. Every call names who asks; the SQL layer has
@@ -15,6 +16,13 @@ public protocol DatasetAdministration: AnyObject, Sendable {
     func refreshDataset(_ name: String) async throws(LeibrixError)
     /// The same, for one statement: while a call waits for a source it polls `check`, and throws what that throws.
     func stoppable(by check: @escaping @Sendable () throws(LeibrixError) -> Void) -> Self
+    /// The same, for one transaction: it shows the draft's changes, and adds those to it that need no load.
+    func drafting(into draft: DefinitionDraft) -> Self
+    /// Throws what `commit` would throw now, unless the store fails.
+    func checkCommit(of draft: DefinitionDraft) throws(LeibrixError)
+    /// Stores and shows all changes, or none. `storing` commits their writes together with others, and blocks.
+    func commit(_ draft: DefinitionDraft, storing: (@Sendable ([ControlWrite]) throws(LeibrixError) -> Void)?)
+        async throws(LeibrixError)
 
     var accelerator: Accelerator? { get }
     func dataset(withRollup name: String) -> String?
@@ -66,6 +74,14 @@ extension DatasetAdministration {
         _ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void
     ) async throws(LeibrixError) {
         throw LeibrixError(.notSupported, "this server keeps no grants on datasets", hint: "Name tables.")
+    }
+    /// Without this, each change takes effect at once, and drafts stay empty.
+    public func drafting(into draft: DefinitionDraft) -> Self { self }
+    public func checkCommit(of draft: DefinitionDraft) throws(LeibrixError) {}
+    public func commit(
+        _ draft: DefinitionDraft, storing: (@Sendable ([ControlWrite]) throws(LeibrixError) -> Void)?
+    ) async throws(LeibrixError) {
+        throw LeibrixError(.internal, "this server has no transactions on datasets")
     }
     public var accelerator: Accelerator? { nil }
     public func dataset(withRollup name: String) -> String? { nil }

@@ -50,4 +50,6 @@ package protocol MirrorAdministration: Sendable {
     func setPaused(_ isPaused: Bool, _ table: TableDefinition) async throws(LeibrixError) -> [LeibrixError]
     /// Before a catalog is dropped. Throws while it has mirrors. Returns a notice if a slot is left.
     func release(catalog: String) async throws(LeibrixError) -> LeibrixError?
+    /// Whether `release` would have anything to give up, such as a replication slot.
+    func follows(catalog: String) -> Bool
 }

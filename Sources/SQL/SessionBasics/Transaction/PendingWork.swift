@@ -31,12 +31,14 @@ package struct DeferredKeys {
     }
 }
 
-/// Outside a block, statements on roles and CREATE MATERIALIZED VIEW take effect at once, since the later statements of
-/// their message may depend on that. These steps take them back if the message fails.
+/// Outside a block, new streams, databases and tenants are stored at once, since the later statements of their message
+/// may depend on that. These steps take them back if the message fails.
 package struct PendingUndo {
     /// In the order of their statements.
     package var steps: [() async throws -> Void] = []
     package var hasDroppedStreams: Bool = false
+    /// The sources and streams among them.
+    package var newStreams: Set<String> = []
 
     package init() {}
 }

@@ -1,6 +1,7 @@
 package import Catalog
 package import Columnar
 package import ControlStore
+package import DatasetEngine
 package import DuckDBKit
 package import StreamHost
 
@@ -30,8 +31,10 @@ package final class TransactionWork: @unchecked Sendable {
     package var deferred = DeferredKeys()
     /// What becomes of users and roles when the transaction is committed.
     package var userChanges: [UserChange] = []
-    /// The same of grants and policies on datasets.
-    package var accessChanges: [AccessChange] = []
+    /// The same of catalogs and datasets, with their grants and policies.
+    package var datasetDraft: DefinitionDraft?
+    /// New roles that are stored already, without any rights. A rollback drops them.
+    package var reservedRoles: [String] = []
     package var undo = PendingUndo()
     /// What the transaction says with NOTIFY and LISTEN.
     package var notifications = PendingNotifications()
@@ -40,9 +43,18 @@ package final class TransactionWork: @unchecked Sendable {
     package init() {}
 
     /// Whether a commit would store something beside the rows and definitions of tables.
-    package var hasChanges: Bool {
-        !pendingRows.isEmpty || !views.isEmpty || !userChanges.isEmpty || !accessChanges.isEmpty
-    }
+    package var hasChanges: Bool { !pendingRows.isEmpty || !views.isEmpty || hasControlChanges }
+
+    /// Whether a commit would write to the control store.
+    package var hasControlChanges: Bool { !userChanges.isEmpty || datasetChangeCount > 0 }
+
+    package var datasetChangeCount: Int { datasetDraft?.count ?? 0 }
+
+    /// Whether it has changed more of catalogs and datasets than grants and policies.
+    package var hasDefinedDatasets: Bool { datasetDraft?.changesDefinitions == true }
+
+    /// Keeps the first `count` changes.
+    package func rollBackDatasets(to count: Int) { datasetDraft?.rollBack(to: count) }
 
     /// Deferred constraints or ON COMMIT actions.
     package var needsLastSteps: Bool { !deferred.values.isEmpty || !onCommit.isEmpty }

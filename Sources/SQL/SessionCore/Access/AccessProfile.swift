@@ -33,7 +33,7 @@ package struct AccessProfile: Sendable {
         if context.session.token?.hidesRows == true {
             (policies, key) = (policies + [RowPolicy(schema: "", name: "", condition: "-- guard\n")], key + "guard")
         }
-        let restricted = context.user.isAdministrator ? [] : context.datasetDirectory.restricted
+        let restricted = context.user.isAdministrator ? [] : context.rightsDirectory.restricted
         guard !restricted.isEmpty else { return }
         let (roles, loginRoles) = (context.privileges.roles, context.privileges.loginRoles)
         for spec in restricted {
@@ -53,7 +53,7 @@ package struct AccessProfile: Sendable {
         spec.access.condition(for: context.privileges.roles) { name, policy in
             func enforced(inlining functions: SettingFunctions?) -> String {
                 PolicyText(policy, on: spec.qualifiedName, context.tableCatalog, inlining: functions)
-                    .enforced(named: name, context.datasetDirectory)
+                    .enforced(named: name, context.rightsDirectory)
             }
             let functions: SettingFunctions = settingFunctions(context, owner: nil)
             let inlined: String = enforced(inlining: functions)

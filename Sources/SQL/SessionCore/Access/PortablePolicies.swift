@@ -30,7 +30,7 @@ package struct PortablePolicies {
         // The subqueries would not have PostgreSQL's semantics.
         guard context.profile.dialect != .duckDB else { return nil }
         var (profile, isChanged) = (AccessProfile(), false)
-        for spec in context.datasetDirectory.restricted where datasets.contains(spec.name) {
+        for spec in context.rightsDirectory.restricted where datasets.contains(spec.name) {
             guard let condition = AccessProfile.condition(on: spec, context) else { continue }
             let portable = try await portable(SQLText(condition))
             isChanged = isChanged || portable != condition

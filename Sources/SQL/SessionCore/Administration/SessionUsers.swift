@@ -1,6 +1,5 @@
-// Users and roles as a session sees them. The control store has them, not the tables' log, so a transaction keeps its changes to itself and makes them
-// when it commits: before the tables' commit, whose grants name the roles, and undone if that fails. Drops at its end follow the tables' commit, which
-// takes away what the roles own.
+// Users and roles as a session sees them. The control store has them, not the tables' log, so a transaction keeps its
+// changes to itself until `DefinitionCommit` stores them.
 package import Base
 package import Catalog
 package import ControlStore
@@ -9,69 +8,62 @@ package struct SessionUsers: Sendable {
     package let server: SQLServer
     package let work: TransactionWork
     package let token: TokenIdentity?
+    /// Those of the running statement; nil for the newest.
+    private let memberships: Memberships?
 
-    package init(server: SQLServer, work: TransactionWork, token: TokenIdentity?) {
-        (self.server, self.work, self.token) = (server, work, token)
+    package init(server: SQLServer, work: TransactionWork, token: TokenIdentity?, memberships: Memberships? = nil) {
+        (self.server, self.work, self.token, self.memberships) = (server, work, token, memberships)
     }
 
     package func user(_ name: String) -> UserRecord? { server.principals.user(name, after: work.userChanges) }
 
     /// With those that the session's token grants its user: two sessions of one user may differ.
     package func roles(of name: String) -> Set<String> {
-        let own = server.principals.roles(of: name, after: work.userChanges)
+        let own: Set<String> = granted(to: name)
         guard let token, token.user == name else { return own }
-        return own.union(token.roles.flatMap { server.principals.roles(of: $0, after: work.userChanges) })
+        return own.union(token.roles.flatMap(granted))
     }
 
-    /// At once, unless it is in a block or behind other changes that wait.
-    package func make(_ change: UserChange, isInBlock: Bool) async throws(LeibrixError) {
-        guard isInBlock || !work.userChanges.isEmpty else {
-            let inverse: UserChange = try await server.engine.admission.complete { () throws(LeibrixError) in
-                try server.principals.apply(change)
-            }
-            return undoOnFailure(by: inverse)
-        }
+    private func granted(to name: String) -> Set<String> {
+        if let memberships, work.userChanges.isEmpty { return memberships.roles(of: name) }
+        return server.principals.roles(of: name, after: work.userChanges)
+    }
+
+    /// It takes effect with the commit.
+    package func make(_ change: UserChange) throws(LeibrixError) {
         try server.principals.check(change, after: work.userChanges)
         work.userChanges.append(change)
     }
 
-    /// What another session has changed meanwhile stays, and so does a new role that owns or was granted something.
-    private func undoOnFailure(by inverse: UserChange) {
-        let server: SQLServer = server
-        var change: UserChange = inverse
-        if case .alter(let name, let restore) = inverse {
-            let written: UserRecord? = server.principals.user(name)
-            change = .alter(name) { if $0 == written { restore(&$0) } }
-        }
-        work.undo.steps.append { [change] () async throws(LeibrixError) in
-            try await server.engine.admission.complete { () throws(LeibrixError) in
-                if case .drop(let name) = change, let role = server.principals.user(name),
-                    try server.tenantKeeper?.object(naming: role) != nil
-                {
-                    return
-                }
-                try server.principals.apply(change)
+    /// Stores the transaction's new roles ahead of its commit, for whatever is about to name them in another store.
+    /// Until the commit they cannot log in, and are members of nothing.
+    package func reserveNewRoles() async throws(LeibrixError) {
+        let principals: PrincipalDirectory = server.principals
+        for (place, change) in work.userChanges.enumerated() {
+            guard case .create(let user) = change, principals.user(user.name) == nil else { continue }
+            var inert: UserRecord = user
+            (inert.mayLogIn, inert.isAdministrator, inert.memberOf) = (false, false, [])
+            try await server.engine.admission.complete { [inert] () throws(LeibrixError) in
+                try principals.createUser(inert)
+            }
+            work.reservedRoles.append(user.name)
+            work.userChanges[place] = .alter(user.name) {
+                ($0.mayLogIn, $0.isAdministrator, $0.memberOf) = (user.mayLogIn, user.isAdministrator, user.memberOf)
             }
         }
     }
 
-    /// Commits the changes that wait, together with the tables.
-    func commit(with tables: () async throws(LeibrixError) -> Void) async throws(LeibrixError) {
-        guard !work.userChanges.isEmpty else { return try await tables() }
-        let (changes, principals, admission) = (work.userChanges, server.principals, server.engine.admission)
-        work.userChanges = []
-        let drops = changes.lastIndex { if case .drop = $0 { false } else { true } }.map { $0 + 1 } ?? 0
-        let undoing = try await admission.complete { () throws(LeibrixError) in
-            try principals.apply(all: Array(changes[..<drops]))
+    /// After a rollback. A role stays if something lasting names it, such as a grant on a stream.
+    func dropReservedRoles() async {
+        let server: SQLServer = server
+        for name in work.reservedRoles.reversed() {
+            try? await server.engine.admission.complete { () throws(LeibrixError) in
+                guard let role = server.principals.user(name), try server.tenantKeeper?.object(naming: role) == nil
+                else { return }
+                try server.principals.dropUser(name)
+            }
         }
-        do throws(LeibrixError) { try await tables() } catch {
-            try? await admission.complete { () throws(LeibrixError) in principals.undo(undoing) }
-            throw error
-        }
-        // Whoever has dropped one meanwhile has done the same.
-        for drop in changes[drops...] {
-            _ = try? await admission.complete { () throws(LeibrixError) in try principals.apply(drop) }
-        }
+        work.reservedRoles.removeAll { server.principals.user($0) == nil }
     }
 
     /// Members may take a role, and administrators any of their own tenant.

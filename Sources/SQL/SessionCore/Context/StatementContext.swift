@@ -26,7 +26,9 @@ package struct StatementContext: Sendable {
     package var names: Names { Names(self) }
     package var privileges: Privileges { Privileges(self) }
     package var planner: QueryPlanner { QueryPlanner(self) }
-    package var users: SessionUsers { SessionUsers(server: server, work: work, token: session.token) }
+    package var users: SessionUsers {
+        SessionUsers(server: server, work: work, token: session.token, memberships: session.rights?.memberships)
+    }
 
     // MARK: What it may read
 
@@ -35,7 +37,6 @@ package struct StatementContext: Sendable {
     package var user: UserRecord { session.user }
     var currentUserName: String { session.currentUserName }
     var login: UserRecord { session.login }
-    package var datasetDirectory: DatasetDirectory { server.datasets?.directory ?? .empty }
     var tenant: TenantRecord? { session.tenant }
     package var settings: SessionSettings { session.settings }
     package var derived: DerivedSettings { session.derived }
@@ -125,8 +126,10 @@ package struct StatementContext: Sendable {
         let record = session.begin(parsed)
         record.update { $0.route = "control" }
         let finish = session.ending(record)
+        let drafted: Int = work.datasetChangeCount
         do throws(LeibrixError) {
             let notices = try await body()
+            if work.datasetChangeCount > drafted, server.tables != nil { noteDefinitions() }
             finish(SQLExecution.End(rows: 0, bytes: 0, error: nil, isPartial: false))
             return SQLExecution(tag: .fixed(tag), notices: notices)
         } catch {

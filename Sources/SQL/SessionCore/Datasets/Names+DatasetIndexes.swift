@@ -5,7 +5,7 @@ package import Catalog
 package import SQLSyntax
 
 extension Names {
-    private var indexedDatasets: [DatasetSpec] { context.server.datasets?.directory.indexed ?? [] }
+    private var indexedDatasets: [DatasetSpec] { context.datasets?.directory.indexed ?? [] }
 
     package func datasetIndexNames(in schema: String) -> Set<String> {
         Set(indexedDatasets.filter { $0.qualifiedName.schema == schema }.flatMap(\.indexes.keys))

@@ -3,7 +3,7 @@ package import Catalog
 package import SQLSyntax
 
 extension Names {
-    package var datasets: [DatasetName] { (context.server.datasets?.datasetNames ?? []).map { DatasetName(key: $0) } }
+    package var datasets: [DatasetName] { (context.datasets?.datasetNames ?? []).map { DatasetName(key: $0) } }
 
     package func isDataset(schema: String, name: String) -> Bool {
         context.datasetDirectory.dataset(schema: schema, name: name)?.spec.name
@@ -44,7 +44,7 @@ extension Names {
         let folded = TableCatalog.folded(dataset.key)
         guard context.tableCatalog.lookup(schema: dataset.schema, engineName: dataset.name) == nil,
             !datasetIndexNames(in: dataset.schema).contains(dataset.name),
-            context.server.datasets?.datasetNames.contains(where: { TableCatalog.folded($0) == folded }) != true
+            context.datasets?.datasetNames.contains(where: { TableCatalog.folded($0) == folded }) != true
         else {
             let other: DatasetName? = datasets.first { $0 != dataset && TableCatalog.folded($0.key) == folded }
             let hint: String? = other.map { "Choose a name that differs from \"\($0)\" in more than its case." }
@@ -56,7 +56,7 @@ extension Names {
 
     /// The error for a query that names a catalog's table as if it were a relation.
     func catalogIsNoSchema(_ name: String, at position: Int?) -> LeibrixError? {
-        guard context.server.datasets?.catalogNames.contains(name) == true, !context.tableCatalog.hasSchema(name) else {
+        guard context.datasets?.catalogNames.contains(name) == true, !context.tableCatalog.hasSchema(name) else {
             return nil
         }
         return LeibrixError(

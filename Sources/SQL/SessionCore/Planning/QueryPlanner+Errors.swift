@@ -66,16 +66,16 @@ extension QueryPlanner {
             return
         }
         for dataset in context.names.datasets where !dataset.isPublic && [dataset.name, "\(dataset)"].contains(name) {
-            guard var notReady = context.server.datasets?.notReady(dataset.key) else { continue }
+            guard var notReady = context.datasets?.notReady(dataset.key) else { continue }
             notReady.position = error.position
             error = notReady
             return
         }
-        if name == last, context.server.datasets?.datasetNames.contains(last) == true {
+        if name == last, context.datasets?.datasetNames.contains(last) == true {
             // It is known and not published: no epoch of it is READY.
             let position = error.position
             error =
-                context.server.datasets?.notReady(last)
+                context.datasets?.notReady(last)
                 ?? LeibrixError(
                     .notReady, "dataset \"\(last)\" is not ready: none of its epochs is READY yet",
                     hint: "SHOW LOADS tells how far it is; SHOW EPOCHS FROM \(last) why a load failed.")

@@ -20,7 +20,7 @@ extension Privileges {
             let what = isUnseen ? "function json_execute_serialized_sql" : "view audit"
             throw LeibrixError(.permissionDenied, "permission denied for \(what)", hint: "Ask an administrator.")
         }
-        let directory = context.datasetDirectory
+        let directory = context.rightsDirectory
         guard !directory.all.isEmpty else { return }
         if let function = named.functions.first {
             for record in directory.all { try requireWhole(record.spec, for: "\(function)()") }
@@ -44,7 +44,7 @@ extension Privileges {
 
     /// A view's role needs the columns that the statement reads, behind views, of the datasets that it names.
     func requireDatasets(behind view: ViewDefinition, of role: String, _ named: AskedNames) throws(LeibrixError) {
-        let (directory, roles) = (context.datasetDirectory, context.users.roles(of: role))
+        let (directory, roles) = (context.rightsDirectory, context.users.roles(of: role))
         let loginRoles: Set<String> = view.isInvoker && role == context.user.name ? loginRoles : []
         for scan in named.scans where scan.isBehindView {
             guard let spec = directory.dataset(schema: scan.schema, name: scan.dataset)?.spec,

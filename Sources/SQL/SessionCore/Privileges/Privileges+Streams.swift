@@ -26,13 +26,13 @@ extension Privileges {
         }
         let resolver = RelationResolver(context)
         for (schema, name) in try SQLText(stream.query ?? "").relations(named: {
-            context.datasetDirectory.has(name: $0)
+            context.rightsDirectory.has(name: $0)
         }) {
             if case .dataset(let record)? = resolver.resolve(schema, name) {
                 try requireUsage(ofSchemaOf: record.spec)
             }
         }
-        for spec in context.datasetDirectory.restricted
+        for spec in context.rightsDirectory.restricted
         where names.contains(where: { $0.lowercased() == spec.relationPath.name.lowercased() }) {
             try requireWhole(spec, for: "it in a stream")
         }

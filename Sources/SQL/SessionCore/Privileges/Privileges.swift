@@ -87,13 +87,13 @@ package struct Privileges: StatementWork {
 
 extension Privileges {
     /// `isAllowed`: the user may run the statement without being an administrator.
-    package func authorize(tag: String, isAllowed: Bool = false, changesUsers: Bool = false) throws(LeibrixError) {
+    package func authorize(tag: String, isAllowed: Bool = false, isTransactional: Bool = false) throws(LeibrixError) {
         guard isAllowed || context.users.user(context.user.name)?.isAdministrator == true else {
             throw LeibrixError(
                 .permissionDenied, "permission denied for \(tag)", hint: "Ask an administrator: SHOW USERS lists them.")
         }
         if tag == "SHOW" { return }
-        guard !context.transaction.isBlock || changesUsers else {
+        guard !context.transaction.isBlock || isTransactional else {
             throw LeibrixError(
                 .failedTransaction, "\(tag) cannot run inside a transaction block",
                 hint: "It cannot be rolled back: COMMIT first, or connect with autocommit.", sqlState: "25001")

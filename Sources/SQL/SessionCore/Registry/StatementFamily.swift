@@ -25,7 +25,7 @@ package protocol StatementFamily: Sendable {
     /// The last checks and writes of a transaction, if it has `TransactionWork.needsLastSteps`.
     func willCommit(in session: SQLSession) async throws(LeibrixError)
 
-    /// After `willCommit`, for a transaction that has changed definitions, views or the access to datasets.
+    /// After `willCommit`, for a transaction that has changed definitions of tables or views.
     func prepareCommit(in session: SQLSession) async throws(LeibrixError) -> (any PreparedCommit)?
 
     func didRollBack(to savepoint: TransactionState.Savepoint, in session: SQLSession) throws(LeibrixError)

@@ -24,8 +24,8 @@ extension SQLSession {
     func takeSessionDigest() -> [(name: String, value: String)] {
         guard server.configuration.replicas != nil else { return [] }
         let isPinned =
-            transaction.holdsSnapshot || work.definitions != 0 || work.drafts != nil || !work.accessChanges.isEmpty
-            || !work.userChanges.isEmpty || !work.views.isEmpty
+            transaction.holdsSnapshot || work.definitions != 0 || work.drafts != nil || work.hasControlChanges
+            || !work.views.isEmpty
         let digest = isPinned ? "" : settings.digest(user: user, login: login)
         let timeout = String(timeoutMS)
         let both = digest + " " + timeout

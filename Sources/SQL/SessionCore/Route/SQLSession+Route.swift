@@ -21,8 +21,8 @@ extension SQLSession {
         inputs.readsRelations = !plan.description.relations.isEmpty
         inputs.isSharded =
             plan.description.datasetFacts?.isSharded
-            ?? plan.sourceNames.contains { server.datasets?.isSharded($0) == true }
-        inputs.notReady = plan.sourceNames.firstNonNil { self.server.datasets?.notReady($0) }
+            ?? plan.sourceNames.contains { context.datasets?.isSharded($0) == true }
+        inputs.notReady = plan.sourceNames.firstNonNil { self.context.datasets?.notReady($0) }
         adjust(&inputs)
         inputs.cache = cacheUse(plan, inputs, text, parameters, profile)
         let routed = RoutedQuery(inputs, cache: server.results, accelerator: server.datasets?.accelerator)

@@ -22,7 +22,7 @@ struct SourceRoute: StatementWork {
     func sourceDescription(
         _ describer: Describer, _ error: LeibrixError
     ) async throws(LeibrixError) -> (description: Description, names: [String])? {
-        guard error.code == .undefinedRelation, let datasets = context.server.datasets else { return nil }
+        guard error.code == .undefinedRelation, let datasets = context.datasets else { return nil }
         // The very text that would run there, not the client's: nothing may stand between what is checked and what is run.
         let text = describer.rewritten.assemble(session: describer.session).sql
         let reads = try await context.tracked { (control) async throws(LeibrixError) in
@@ -83,13 +83,15 @@ struct SourceRoute: StatementWork {
     ) throws(LeibrixError) {
         guard var error = datasets.notReady(missing) else { return }
         error.position = position
-        guard datasets.hasFallback(missing) else { throw error }
-        if context.transaction.holdsSnapshot {
+        // Only its source can describe a dataset before the commit, as its policies and views need.
+        func isNew(_ name: String) -> Bool { context.work.datasetDraft?.creates(name) == true }
+        guard datasets.hasFallback(missing) || isNew(missing) else { throw error }
+        if context.transaction.holdsSnapshot, !isNew(missing) {
             error.hint = "Its source could answer, but not at the transaction's snapshot: run the statement outside it."
             throw error
         }
         if let other = reads.others.sorted().first
-            ?? reads.datasets.sorted().first(where: { !datasets.hasFallback($0) })
+            ?? reads.datasets.sorted().first(where: { !datasets.hasFallback($0) && !isNew($0) })
         {
             error.hint =
                 "Its source answers statements that read datasets with fallback = true alone; this one reads \"\(other)\" too."

@@ -4,6 +4,7 @@
 //   cause             restarts                                          after
 //   relationChanged   a query under READ COMMITTED                      undoing its writes and locks; a new snapshot
 //   columnsChanged    any statement whose client lacks the columns yet  the same, and a new plan
+//   rightsChanged     any statement, as often as it takes               undoing a query's writes and locks
 internal import Base
 internal import Columnar
 internal import Platform
@@ -31,20 +32,27 @@ struct StatementRunner {
         let mark = session.tables?.mark() ?? .start
         let (notifications, began) = (session.work.notifications.mark, session.server.clock.monotonicNanos())
         let locks = session.advisory
-        var restarts = 0
+        var (restarts, isFirst): (Int, Bool) = (0, true)
         while true {
             do throws(LeibrixError) {
-                let attempt = restarts == 0 ? first : try session.attempt(statement, parameters)
+                let attempt = isFirst ? first : try session.attempt(statement, parameters)
                 let execution = try await attempt.finished()
                 if replans > 0 { execution.replanned = statement }
                 return execution
             } catch {
-                guard let cause = RestartCause(of: error), restarts < Self.restartsMax, !session.transaction.isFailed,
-                    try await prepareRestart(cause, mark), session.restoreLocks(to: locks)
-                else { throw error }
+                guard !session.transaction.isFailed else { throw error }
+                if error.isRightsChange {
+                    if statement.sessionPlan?.isQuery == true { session.tables?.rollBack(to: mark) }
+                } else {
+                    guard let cause = RestartCause(of: error), restarts < Self.restartsMax,
+                        try await prepareRestart(cause, mark)
+                    else { throw error }
+                    restarts += 1
+                }
+                guard session.restoreLocks(to: locks) else { throw error }
                 session.work.notifications.rollBack(to: notifications)
                 try requireTime(since: began)
-                restarts += 1
+                isFirst = false
             }
         }
     }

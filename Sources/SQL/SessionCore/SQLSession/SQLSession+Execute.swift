@@ -21,7 +21,9 @@ extension SQLSession {
         let isOfClient: Bool = nesting.depth == 0 && staleReads.enclosingStatements == 0
         if isOfClient { staleReads.warnings.beginStatement() }
         let first: Step<SQLExecution>
-        do throws(LeibrixError) { first = try attempt(statement, parameters) } catch {
+        do throws(LeibrixError) { first = try attempt(statement, parameters) } catch  where error.isRightsChange {
+            first = .goesOn { () async throws(LeibrixError) in throw .rightsChanged }
+        } catch {
             auditIfDenied(error, statement.text.sql)
             failed()
             throw error
@@ -44,6 +46,12 @@ extension SQLSession {
     func attempt(_ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) -> Step<SQLExecution> {
         ProcessActivity.note()
         try requireValues(statement, parameters)
+        guard renewRights() else {
+            return .goesOn { [self] () async throws(LeibrixError) in
+                try await awaitRights()
+                return try await attempt(statement, parameters).finished()
+            }
+        }
         // What others have committed meanwhile may be a new view in the place of the one that a change goes through.
         tables?.renewDefinitions()
         if let replica {

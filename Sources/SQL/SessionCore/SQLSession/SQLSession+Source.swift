@@ -37,7 +37,7 @@ extension SQLSession {
                 reads = try await findFallback(request, after: refusal, routed, control)
                 if refusal.cause != .notReady { reads?.reason = refusal.error.message }
             case .askSources(let splits):
-                guard let reads, let datasets = server.datasets else {
+                guard let reads, let datasets = context.datasets else {
                     throw LeibrixError(.internal, "a query was routed to sources that it does not read")
                 }
                 rerouted()
@@ -98,7 +98,7 @@ extension SQLSession {
     private func sourceReads(
         _ request: EngineRequest, after refusal: Refusal, _ routed: RoutedQuery, _ control: StatementControl
     ) async throws(LeibrixError) -> SourceReads? {
-        guard let datasets = server.datasets, !transaction.holdsSnapshot else { return nil }
+        guard let datasets = context.datasets, !transaction.holdsSnapshot else { return nil }
         if refusal.cause == .limit {
             let actions = routed.query?.relations.map { datasets.limitAction($0.key) ?? tenant?.onLimit }
             guard actions?.contains(.source) == true, actions?.contains(.error) == false else { return nil }

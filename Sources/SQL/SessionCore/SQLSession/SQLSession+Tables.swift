@@ -75,7 +75,7 @@ extension SQLSession {
             }
             if !work.notifications.sent.isEmpty { try server.notifications.requireRoom(work.notifications.sent) }
             if let cluster { try await cluster.willCommit(tables, needsStandby: needsStandby) }
-            if !work.views.isEmpty || !work.accessChanges.isEmpty || tables?.hasDefined == true {
+            if !work.views.isEmpty || tables?.hasDefined == true {
                 for family in server.families {
                     if let commit = try await family.prepareCommit(in: self) { prepared.append(commit) }
                 }
@@ -87,27 +87,29 @@ extension SQLSession {
             throw error
         }
         let drafted = work.drafts == nil ? nil : tableCatalog
+        var areTablesCommitted: Bool = false
         do throws(LeibrixError) {
             // First: whoever sees the new tables must find the functions and types that they name.
             if drafted != nil { try await EngineNames(context).publish() }
-            try await context.users.commit { () async throws(LeibrixError) in
+            try await DefinitionCommit(context).run { () async throws(LeibrixError) in
+                work.definitions = 0
                 guard let running = tables else { return }
                 let (waits, isLocal) = (derived.isSynchronous, derived.commitsLocally)
                 tables = nil
-                work.definitions = 0
                 work.deferred = DeferredKeys()
-                if let cluster, try await cluster.commitShared(running) { return }
-                try await running.commit(waits: waits, isLocal: isLocal)
+                if try await cluster?.commitShared(running) != true {
+                    try await running.commit(waits: waits, isLocal: isLocal)
+                }
+                areTablesCommitted = true
             }
         } catch {
             rollBackTables()
-            if let drafted { await EngineNames(context).withdraw(drafted) }
-            for commit in prepared { await commit.finish(isCommitted: false) }
+            if let drafted, !areTablesCommitted { await EngineNames(context).withdraw(drafted) }
+            for commit in prepared { await commit.finish(isCommitted: areTablesCommitted) }
             throw error
         }
         endTransactionLocks()
         work.undo = PendingUndo()
-        work.accessChanges = []
         for commit in prepared { await commit.finish(isCommitted: true) }
         try await context.pushPending()
         announceNotifications()
@@ -118,7 +120,7 @@ extension SQLSession {
     func rollBackTables() {
         work.pendingRows = []
         work.userChanges = []
-        work.accessChanges = []
+        work.datasetDraft = nil
         work.views = ViewChanges()
         work.drafts = nil
         work.notifications = PendingNotifications()

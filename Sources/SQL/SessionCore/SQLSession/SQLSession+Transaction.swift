@@ -70,6 +70,7 @@ extension SQLSession {
         }
         rollBackTables()
         await releaseHeld()
+        if !work.reservedRoles.isEmpty { await undoImmediateChanges() }
         commitCursors()
         settings.endTransaction(committed: committed)
         transaction.end()
@@ -82,6 +83,7 @@ extension SQLSession {
         await closeUncommittedCursors()
         rollBackTables()
         await releaseHeld()
+        if !work.reservedRoles.isEmpty { await undoImmediateChanges() }
         settings.endTransaction(committed: false)
         transaction.end()
         noteState("idle")
@@ -95,7 +97,7 @@ extension SQLSession {
                 name: name.name, settings: settings.layers, cursors: Set(cursors.keys), views: work.views, mark: mark,
                 pendingCount: work.pendingRows.count,
                 notificationCount: work.notifications.mark, lockCount: advisory.transaction.count, userChangeCount: work.userChanges.count,
-                accessChangeCount: work.accessChanges.count,
+                datasetChangeCount: work.datasetChangeCount,
                 constraints: work.deferred.chosen, isReadOnly: transaction.isReadOnly))
         return SQLExecution(tag: .fixed("SAVEPOINT"))
     }
@@ -111,7 +113,8 @@ extension SQLSession {
         if work.pendingRows.count > savepoint.pendingCount { work.pendingRows.removeSubrange(savepoint.pendingCount...) }
         work.notifications.rollBack(to: savepoint.notificationCount)
         work.userChanges.removeSubrange(min(savepoint.userChangeCount, work.userChanges.count)...)
-        work.accessChanges = Array(work.accessChanges.prefix(savepoint.accessChangeCount))
+        let undoesDatasets: Bool = work.datasetChangeCount > savepoint.datasetChangeCount
+        work.rollBackDatasets(to: savepoint.datasetChangeCount)
         endTransactionLocks(downTo: savepoint.lockCount)
         if let mark = savepoint.mark {
             let undone = work.definitions == 0 ? nil : tableCatalog
@@ -121,6 +124,7 @@ extension SQLSession {
                 try? await EngineNames(context).follow(from: undone)
             }
         }
+        if undoesDatasets { try context.showOwnRelations() }
         for family in server.families { try family.didRollBack(to: savepoint, in: self) }
         await closeCursors(Set(cursors.keys).subtracting(savepoint.cursors))
         noteState("idle in transaction")

@@ -64,6 +64,10 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     /// Set if it answers for a session at another worker.
     let replica: ReplicaSession?
     package let status = Lock(Status())
+    let gate: CommitGate
+    /// The engine's threads read it too. It counts only with a `rightsVersion`.
+    let keptRights: Lock<RightsSnapshot?> = Lock(nil)
+    var rightsVersion: RightsSnapshot.Version?
 
     package struct Status: Sendable {
         package var state = "idle"
@@ -92,6 +96,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         replica = try ReplicaSession(&opening, server, user)
         self.server = server
         (login, self.user) = (user, user)
+        gate = server.principals.gate(of: user.tenant)
         cancelKey = key
         peer = opening.peer
         door = opening.door
@@ -205,7 +210,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     /// Ends a transaction that has nothing to commit; false, with nothing done, for any other.
     private func endReading() -> Bool {
         guard work.pendingRows.isEmpty, work.onCommit.isEmpty, work.deferred.values.isEmpty, work.notifications.isEmpty, advisory.transaction.isEmpty,
-            work.userChanges.isEmpty, work.accessChanges.isEmpty, work.views.isEmpty
+            !work.hasControlChanges, work.views.isEmpty
         else { return false }
         guard let running = tables else { return true }
         guard running.endReading() else { return false }
@@ -242,14 +247,20 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         }
         if failed || failure != nil { await closeUncommittedCursors() }
         await releaseHeld()
-        if !work.undo.steps.isEmpty { await undoImmediateChanges() }
+        if !work.undo.steps.isEmpty || !work.reservedRoles.isEmpty { await undoImmediateChanges() }
         if let failure { throw failure }
         isCommitted = !failed
     }
 
     /// After a rollback. The client gets the statement's error, so a step that fails leaves its change in place.
-    private func undoImmediateChanges() async {
-        for step in work.undo.steps.reversed() { try? await step() }
+    func undoImmediateChanges() async {
+        // New roles go as soon as they can: one may own a new stream, or belong to a new tenant.
+        for step in work.undo.steps.reversed() {
+            await context.users.dropReservedRoles()
+            try? await step()
+        }
+        await context.users.dropReservedRoles()
+        work.reservedRoles = []
         rollBackTables()
     }
 
@@ -265,6 +276,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         await releaseHeld()
         rollBackTables()
         work.undo = PendingUndo()
+        await undoImmediateChanges()
         unlockAllAdvisory()
         stopListening()
         await dropTemporaryAtClose()
@@ -352,7 +364,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     private var accessVersion: UInt64 {
         guard !user.isAdministrator else { return server.principals.version }
         let definitions: UInt64 = server.tables?.catalogVersion ?? 0
-        return (server.datasets?.directoryVersion ?? 0) &+ server.principals.version &+ definitions
+        let versions: (datasets: UInt64, principals: UInt64) = definitionVersions
+        return versions.datasets &+ versions.principals &+ definitions
     }
 
     var profile: ExecutionProfile {

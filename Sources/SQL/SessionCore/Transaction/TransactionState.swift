@@ -23,7 +23,7 @@ package struct TransactionState: Sendable {
         let lockCount: Int
         /// How many roles were to go with the commit.
         let userChangeCount: Int
-        let accessChangeCount: Int
+        let datasetChangeCount: Int
         /// What SET CONSTRAINTS had said.
         let constraints: DeferredKeys.Chosen
         let isReadOnly: Bool?
@@ -39,7 +39,7 @@ package struct TransactionState: Sendable {
     /// Where the last statement of such a message begins.
     var lastStatementOffset: Int?
     /// Whether that message goes on after the statement at hand.
-    var hasLaterStatements: Bool = false
+    package internal(set) var hasLaterStatements: Bool = false
     /// Whether a query has read a snapshot in this block: then its isolation is decided.
     package var hasRead = false
     /// Of an implicit transaction 0, until somebody asks.

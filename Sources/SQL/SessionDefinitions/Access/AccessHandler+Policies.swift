@@ -25,10 +25,11 @@ extension AccessHandler {
         let condition: PolicyBinder.Bound? =
             if let written = statement.condition { try await checked(written, on: dataset.spec) } else { nil }
         return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
-            if case .drop(let name, ifExists: true) = statement.action, try access(of: dataset).policies[name] == nil {
+            if case .drop(let name, ifExists: true) = statement.action, dataset.spec.access.policies[name] == nil {
                 return [LeibrixError(.undefinedObject, "policy \"\(name)\" does not exist, skipping")]
             }
             try await change(dataset) { (access) throws(LeibrixError) in
+                if statement.orReplace, case .create(let name, _) = statement.action { access.policies[name] = nil }
                 try access.apply(statement.action, roles, condition)
             }
             return []

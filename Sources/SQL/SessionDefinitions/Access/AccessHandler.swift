@@ -1,5 +1,5 @@
 // GRANT, REVOKE and policies on datasets. They are part of the dataset's record in the control store, so they need no
-// home in a cluster. Inside a transaction block they are checked at once and stored after its commit.
+// home in a cluster. They are checked at once, and stored with the transaction's commit.
 package import Base
 internal import Catalog
 internal import Platform
@@ -22,6 +22,7 @@ package struct AccessHandler: StatementWork {
         }
     }
 
+    /// At once, outside the transaction.
     package func store(_ changes: [AccessChange]) async throws(LeibrixError) {
         for change in changes { try await context.server.datasets?.changeAccess(change.dataset, change.apply) }
     }
@@ -41,22 +42,14 @@ package struct AccessHandler: StatementWork {
             hint: "Ask an administrator: SHOW USERS lists them.")
     }
 
-    /// With what the transaction has changed.
-    func access(of dataset: DatasetRecord) throws(LeibrixError) -> DatasetAccess {
-        var access = dataset.spec.access
-        for change in context.work.accessChanges where change.dataset == dataset.spec.name { try change.apply(&access) }
-        return access
-    }
-
     /// Returns what the access will be.
     @discardableResult
     func change(
         _ dataset: DatasetRecord, _ apply: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void
     ) async throws(LeibrixError) -> DatasetAccess {
-        var changed = try access(of: dataset)
+        var changed: DatasetAccess = dataset.spec.access
         try apply(&changed)
-        let change = AccessChange(dataset: dataset.spec.name, apply: apply)
-        if context.transaction.isBlock { context.work.accessChanges.append(change) } else { try await store([change]) }
+        try await context.datasetsForChange()?.changeAccess(dataset.spec.name, apply)
         return changed
     }
 

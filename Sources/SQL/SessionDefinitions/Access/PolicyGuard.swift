@@ -39,8 +39,7 @@ package struct PolicyGuard: StatementWork {
 
     private var datasetEntries: [Entry] {
         context.datasetDirectory.all.filter { !$0.spec.isShard }.flatMap { record in
-            let access = (try? AccessHandler(context).access(of: record)) ?? record.spec.access
-            return access.policies.sorted { $0.key < $1.key }.map {
+            record.spec.access.policies.sorted { $0.key < $1.key }.map {
                 Entry(relation: record.spec.qualifiedName, kind: "dataset", name: $0, policy: $1)
             }
         }

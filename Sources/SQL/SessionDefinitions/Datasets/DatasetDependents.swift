@@ -9,7 +9,8 @@ struct DatasetDependents: StatementWork {
 
     /// COMMENT ON TABLE or COLUMN, where the name is a dataset's.
     func comment(on name: SQLSyntax.ObjectName, column: Identifier?, text: String?) async throws(LeibrixError) {
-        try context.privileges.authorize(tag: DatasetStatement.comment(name, column: column, text: text).tag)
+        let tag: String = DatasetStatement.comment(name, column: column, text: text).tag
+        try context.privileges.authorize(tag: tag, isTransactional: true)
         let datasets = try context.requireDatasetDefinitions()
         try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
             try await datasets.stoppable(by: check).comment(
@@ -32,7 +33,7 @@ struct DatasetDependents: StatementWork {
 
 extension StatementContext {
     package func requireDatasetDefinitions() throws(LeibrixError) -> any DatasetDefinitions {
-        guard let definitions = server.datasets as? any DatasetDefinitions else {
+        guard let definitions = datasetsForChange() as? any DatasetDefinitions else {
             throw LeibrixError(
                 .notSupported, "this database has no datasets",
                 hint: "Connect to database \(SQLServerConfiguration.firstDatabase).")

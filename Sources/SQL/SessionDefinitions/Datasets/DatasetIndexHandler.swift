@@ -16,6 +16,7 @@ struct DatasetIndexHandler: StatementWork {
             guard let dataset = try context.names.unshadowedDataset(create.table) else { return nil }
             return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
                 try context.privileges.authorize(tag: statement.tag)
+                if context.work.hasDefinedDatasets { try await context.commitEarlierStatements() }
                 return try await createIndex(create, on: dataset, datasets)
             }
         case .drop(let drop) where drop.kind == .index:
@@ -23,6 +24,7 @@ struct DatasetIndexHandler: StatementWork {
             guard owners.contains(where: { $0 != nil }) else { return nil }
             return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
                 try context.privileges.authorize(tag: statement.tag)
+                if context.work.hasDefinedDatasets { try await context.commitEarlierStatements() }
                 return try await dropIndexes(drop, of: owners, datasets)
             }
         default: return nil

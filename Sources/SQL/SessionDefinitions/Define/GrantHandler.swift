@@ -36,6 +36,7 @@ package struct GrantHandler: StatementWork {
         let (words, objects) = try granted(grant.privilege)
         let streams = objects.compactMap { object -> StreamObject? in if case .stream(let object) = object { object } else { nil } }
         try context.privileges.requireNoBlock(forGrantsOn: streams, tag, grant.position)
+        if !streams.isEmpty { try await context.users.reserveNewRoles() }
         let grantees = try grant.users.map { (name) throws(LeibrixError) in try grantee(name) }
         try await context.recorded(parsed, route: "control") { (control) async throws(LeibrixError) -> Void in
             for object in streams { try await self.change(object, words, grantees, grant, revokes) }

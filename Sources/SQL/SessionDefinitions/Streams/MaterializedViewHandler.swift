@@ -42,8 +42,7 @@ package struct MaterializedViewHandler: StatementWork {
     /// Makes the transaction's statements see its changes.
     func show(_ changes: ViewChanges) throws(LeibrixError) {
         context.work.views = changes
-        try context.requireTables().override(changes.relations, for: context.tableTransaction())
-        context.noteDefinitions()
+        try context.showOwnRelations()
     }
 
     /// Streams see commits only, so a transaction that has written computes the view from here on.

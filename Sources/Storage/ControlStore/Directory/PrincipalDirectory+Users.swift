@@ -7,13 +7,13 @@ package enum UserChange: Sendable {
     case create(UserRecord)
     case alter(String, @Sendable (inout UserRecord) -> Void)
     case drop(String)
+}
 
-    fileprivate var name: String {
-        switch self {
-        case .create(let user): user.name
-        case .alter(let name, _), .drop(let name): name
-        }
-    }
+/// Who is a member of which roles, at one moment.
+package struct Memberships: Sendable {
+    fileprivate let state: PrincipalDirectory.State
+
+    package func roles(of name: String) -> Set<String> { state.roles(of: name) }
 }
 
 extension PrincipalDirectory {
@@ -23,31 +23,18 @@ extension PrincipalDirectory {
     /// Throws what `apply` would, were the earlier changes made.
     package func check(_ change: UserChange, after earlier: [UserChange]) throws(LeibrixError) { _ = try state(after: earlier).write(change) }
 
-    /// Blocks. Returns the change that undoes it.
-    @discardableResult package func apply(_ wanted: UserChange) throws(LeibrixError) -> UserChange {
-        var before: UserRecord?
-        try change { (state: State) throws(LeibrixError) in
-            before = state.users[wanted.name]
-            return try state.write(wanted)
-        }
-        guard let before else { return .drop(wanted.name) }
-        return if case .drop = wanted { .create(before) } else { .alter(before.name) { $0 = before } }
+    /// Throws what `apply` would throw now, unless the store fails.
+    package func check(all changes: [UserChange]) throws(LeibrixError) { _ = try state(after: []).writes(changes) }
+
+    /// Blocks.
+    package func apply(_ change: UserChange) throws(LeibrixError) { try apply(all: [change]) }
+
+    /// Blocks. One commit of the store has all changes and the `others`, and readers see all changes or none.
+    package func apply(all changes: [UserChange], with others: [ControlWrite] = []) throws(LeibrixError) {
+        try changeAll { (state: State) throws(LeibrixError) in try state.writes(changes) + others }
     }
 
-    /// Blocks. All of them, or none. Returns what `undo` takes.
-    package func apply(all changes: [UserChange]) throws(LeibrixError) -> [UserChange] {
-        var undoing: [UserChange] = []
-        do throws(LeibrixError) {
-            for change in changes { undoing.append(try apply(change)) }
-        } catch {
-            undo(undoing)
-            throw error
-        }
-        return undoing
-    }
-
-    /// Blocks. What others have built on meanwhile stays.
-    package func undo(_ undoing: [UserChange]) { for change in undoing.reversed() { _ = try? apply(change) } }
+    package var memberships: Memberships { Memberships(state: state.withLock { $0 }) }
 
     /// A change that others have made impossible meanwhile is left out here; applying it tells.
     private func state(after changes: [UserChange]) -> State {
@@ -65,6 +52,18 @@ extension PrincipalDirectory.State {
             for role in users[next]?.memberOf ?? [] where found.insert(role).inserted { open.append(role) }
         }
         return found
+    }
+
+    /// Without those that change nothing.
+    fileprivate func writes(_ changes: [UserChange]) throws(LeibrixError) -> [ControlWrite] {
+        var (trial, writes): (Self, [ControlWrite]) = (self, [])
+        for change in changes {
+            let write: ControlWrite = try trial.write(change)
+            if case .put(.user(let user)) = write, trial.users[user.name] == user { continue }
+            PrincipalDirectory.apply(write, &trial)
+            writes.append(write)
+        }
+        return writes
     }
 
     fileprivate func write(_ change: UserChange) throws(LeibrixError) -> ControlWrite {

@@ -13,9 +13,9 @@ internal import Synchronization
 protocol PrincipalSource: Sendable {
     func principals() throws(LeibrixError) -> (records: [ControlRecord], version: UInt64)
     /// `follower` hears of every change, each with the number that the directory has after it, one after the other.
-    func follow(_ follower: @escaping @Sendable (ControlWrite, UInt64) -> Void)
+    func follow(_ follower: @escaping @Sendable ([ControlWrite], UInt64) -> Void)
     /// False when the directory has changed since `basis`; the follower has heard how.
-    func commit(_ write: ControlWrite, basis: UInt64) throws(LeibrixError) -> Bool
+    func commit(_ writes: [ControlWrite], basis: UInt64) throws(LeibrixError) -> Bool
 }
 
 /// Who may log in, and on whose account.
@@ -36,7 +36,8 @@ public final class PrincipalDirectory: Sendable {
     private let announcing = Lock(())
     private let source: (any PrincipalSource)?
     /// Told of each change before whoever made it: they hand it on, and wait for nobody.
-    private let followers = Lock<[Int: @Sendable (ControlWrite, UInt64) -> Void]>([:])
+    private let followers = Lock<[Int: @Sendable ([ControlWrite], UInt64) -> Void]>([:])
+    private let gates: Lock<[String: CommitGate]> = Lock([:])
 
     /// Blocks: reads the store, and writes the first tenant and user of a fresh one.
     public init(store: any ControlStore) throws(LeibrixError) {
@@ -81,6 +82,15 @@ public final class PrincipalDirectory: Sendable {
 
     /// A user with all roles that it is a member of, directly or through others. O(roles).
     public func roles(of name: String) -> Set<String> { state.withLock { $0.roles(of: name) } }
+
+    /// The one of a tenant's sessions in this process.
+    package func gate(of tenant: String) -> CommitGate {
+        gates.withLock { gates in
+            let gate: CommitGate = gates[tenant] ?? CommitGate()
+            gates[tenant] = gate
+            return gate
+        }
+    }
 
     /// Blocks. Throws `duplicateObject`, `undefinedObject` (no such tenant), `invalidName`.
     public func createUser(_ user: UserRecord) throws(LeibrixError) { try apply(.create(user)) }
@@ -165,12 +175,8 @@ public final class PrincipalDirectory: Sendable {
 
     /// Takes over what others changed; it is in the store already.
     public func follow(_ writes: [ControlWrite]) {
-        for write in writes {
-            switch write.key {
-            case .user, .tenant: announce(write)
-            default: break
-            }
-        }
+        let own: [ControlWrite] = writes.filter(\.key.isPrincipal)
+        if !own.isEmpty { announce(own) }
     }
 
     static func user(_ name: String, _ state: State) throws(LeibrixError) -> UserRecord {
@@ -189,6 +195,11 @@ public final class PrincipalDirectory: Sendable {
     }
 
     func change(_ body: (State) throws(LeibrixError) -> ControlWrite) throws(LeibrixError) {
+        try changeAll { (state: State) throws(LeibrixError) in [try body(state)] }
+    }
+
+    /// One commit of the store, which may have other records too.
+    func changeAll(_ body: (State) throws(LeibrixError) -> [ControlWrite]) throws(LeibrixError) {
         if let source {
             while true {
                 let now = state.withLock { $0 }
@@ -202,32 +213,35 @@ public final class PrincipalDirectory: Sendable {
     }
 
     /// While `changes` is held.
-    private func commit(_ write: ControlWrite) throws(LeibrixError) {
-        try store.commit([write])
-        announce(write)
+    private func commit(_ writes: [ControlWrite]) throws(LeibrixError) {
+        guard !writes.isEmpty else { return }
+        // The cluster's store takes one write for a key. Followers get all, since a drop ends the user's sessions.
+        var seen: Set<ControlKey> = []
+        try store.commit(Array(writes.reversed().filter { seen.insert($0.key).inserted }.reversed()))
+        follow(writes)
     }
 
-    private func announce(_ write: ControlWrite) {
+    private func announce(_ writes: [ControlWrite]) {
         announcing.withLock { _ in
-            state.withLock { Self.apply(write, &$0) }
+            state.withLock { for write in writes { Self.apply(write, &$0) } }
             let version = changeCount.wrappingAdd(1, ordering: .sequentiallyConsistent).newValue
-            for follower in followers.withLock({ Array($0.values) }) { follower(write, version) }
+            for follower in followers.withLock({ Array($0.values) }) { follower(writes, version) }
         }
     }
 
     // MARK: Followers
 
-    private func heard(_ write: ControlWrite, _ version: UInt64) {
+    private func heard(_ writes: [ControlWrite], _ version: UInt64) {
         state.withLock { state in
             guard version > state.version else { return }
-            Self.apply(write, &state)
+            for write in writes { Self.apply(write, &state) }
             state.version = version
         }
         changeCount.wrappingAdd(1, ordering: .sequentiallyConsistent)
     }
 
     /// Until `unfollow` with the number it returns. `follower` runs while changes wait for it.
-    public func follow(_ follower: @escaping @Sendable (ControlWrite, UInt64) -> Void) -> Int {
+    public func follow(_ follower: @escaping @Sendable ([ControlWrite], UInt64) -> Void) -> Int {
         followers.withLock { followers in
             let number = (followers.keys.max() ?? 0) + 1
             followers[number] = follower
@@ -245,21 +259,25 @@ public final class PrincipalDirectory: Sendable {
         }
     }
 
-    /// A follower's change, made of the state that has the number `basis`; false for any other state. `check` gets the user that is written and
-    /// the tenant, as they are.
+    /// A follower's change, made of the state that has the number `basis`; false for any other state. `check` gets each
+    /// write with the user or tenant that it replaces.
     func commit(
-        _ write: ControlWrite, basis: UInt64, _ check: (UserRecord?, TenantRecord?) throws(LeibrixError) -> Void
+        _ writes: [ControlWrite], basis: UInt64,
+        _ check: (ControlWrite, UserRecord?, TenantRecord?) throws(LeibrixError) -> Void
     ) throws(LeibrixError) -> Bool {
         let result: Result<Bool, LeibrixError> = changes.withLock { _ in
             guard version == basis else { return .success(false) }
-            let now = state.withLock { $0 }
+            var now = state.withLock { $0 }
             do throws(LeibrixError) {
-                switch write.key {
-                case .user(let name): try check(now.users[name], nil)
-                case .tenant(let name): try check(nil, now.tenants[name])
-                default: throw LeibrixError(.internal, "the directory has users and tenants alone")
+                for write in writes {
+                    switch write.key {
+                    case .user(let name): try check(write, now.users[name], nil)
+                    case .tenant(let name): try check(write, nil, now.tenants[name])
+                    default: try check(write, nil, nil)
+                    }
+                    Self.apply(write, &now)
                 }
-                try commit(write)
+                try commit(writes)
                 return .success(true)
             } catch { return .failure(error) }
         }

@@ -5,7 +5,7 @@ internal import Catalog
 
 public final class ControlStoreShare: Sendable {
     private let principals: PrincipalDirectory
-    private let tenant: String
+    package let tenant: String
     /// What the names of the tenant's settings begin with.
     private let settings: [String]
     private var store: any ControlStore { principals.store }
@@ -22,24 +22,31 @@ public final class ControlStoreShare: Sendable {
         case "store.load": return try load(hasEpochs: argument.bool ?? true)
         case "store.version": return .integer(try store.nextVersion())
         case "store.commit":
-            let writes = (argument.array ?? []).compactMap { ControlWrite(json: $0) }
-            guard writes.count == argument.array?.count else { throw LeibrixError(.invalidValue, "a write that cannot be read") }
+            let writes: [ControlWrite] = try Self.writes(argument)
             for write in writes where !isOwn(write.key) { throw denied(write.key) }
             return .integer(try store.commit(writes))
         case "principals.load":
             let (records, version) = principals.snapshot()
             return ["records": .array(records.compactMap { shown(.put($0))?.json }), "version": .integer(Int64(version))]
         case "principals.commit":
-            guard let write = argument["write"].flatMap({ ControlWrite(json: $0) }), let basis = argument["basis"]?.integer else {
-                throw LeibrixError(.invalidValue, "a write that cannot be read")
-            }
-            return .bool(try principals.commit(write, basis: UInt64(basis)) { (user, tenant) throws(LeibrixError) in try self.check(write, user, tenant) })
+            let (writes, basis) = (try Self.writes(argument["writes"]), argument["basis"]?.integer ?? 0)
+            return .bool(try principals.commit(writes, basis: UInt64(clamping: basis), check))
         default: return nil
         }
     }
 
+    private static func writes(_ json: JSON?) throws(LeibrixError) -> [ControlWrite] {
+        let writes: [ControlWrite] = (json?.array ?? []).compactMap { ControlWrite(json: $0) }
+        guard writes.count == json?.array?.count else {
+            throw LeibrixError(.invalidValue, "a write that cannot be read")
+        }
+        return writes
+    }
+
     /// A change of the directory as the process is told of it.
-    public func note(_ write: ControlWrite, _ version: UInt64) -> JSON { ["write": (shown(write) ?? write).json, "version": .integer(Int64(version))] }
+    public func note(_ writes: [ControlWrite], _ version: UInt64) -> JSON {
+        ["writes": .array(writes.map { (shown($0) ?? $0).json }), "version": .integer(Int64(version))]
+    }
 
     private func load(hasEpochs: Bool) throws(LeibrixError) -> JSON {
         let all = try store.load(ControlScope(tenant: tenant, settings: settings, hasEpochs: hasEpochs))
@@ -75,7 +82,7 @@ public final class ControlStoreShare: Sendable {
             made.databases = own?.databases ?? []
             made.sourceCollations = own?.sourceCollations
             if made == own { return }
-        default: break
+        default: if isOwn(write.key) { return }
         }
         throw denied(write.key)
     }
@@ -90,6 +97,23 @@ extension ControlWrite {
         switch self {
         case .put(let record): record.key
         case .delete(let key): key
+        }
+    }
+}
+
+extension ControlKey {
+    package var isPrincipal: Bool {
+        switch self {
+        case .user, .tenant: true
+        default: false
+        }
+    }
+
+    /// The tenant of a catalog or dataset; nil for other records.
+    package var definingTenant: String? {
+        switch self {
+        case .catalog(let name), .dataset(let name): name.tenant
+        default: nil
         }
     }
 }

@@ -14,8 +14,8 @@ public final class LinkedControlStore: ControlStore {
     private let link: CallLink
     private struct Changes {
         /// What came before anybody followed.
-        var early: [(ControlWrite, UInt64)] = []
-        var follower: (@Sendable (ControlWrite, UInt64) -> Void)?
+        var early: [([ControlWrite], UInt64)] = []
+        var follower: (@Sendable ([ControlWrite], UInt64) -> Void)?
     }
 
     private let changes = Lock(Changes())
@@ -47,12 +47,13 @@ public final class LinkedControlStore: ControlStore {
 
     /// A note of the server's: call in the order they come.
     public func heard(_ change: JSON) {
-        guard let write = change["write"].flatMap({ ControlWrite(json: $0) }), let version = change["version"]?.integer else { return }
+        guard let version = change["version"]?.integer else { return }
+        let writes: [ControlWrite] = (change["writes"]?.array ?? []).compactMap { ControlWrite(json: $0) }
         let follower = changes.withLock { changes in
-            if changes.follower == nil { changes.early.append((write, UInt64(version))) }
+            if changes.follower == nil { changes.early.append((writes, UInt64(version))) }
             return changes.follower
         }
-        follower?(write, UInt64(version))
+        follower?(writes, UInt64(version))
     }
 }
 
@@ -65,16 +66,17 @@ extension LinkedControlStore: PrincipalSource {
         return (records, UInt64(answer["version"]?.integer ?? 0))
     }
 
-    func follow(_ follower: @escaping @Sendable (ControlWrite, UInt64) -> Void) {
+    func follow(_ follower: @escaping @Sendable ([ControlWrite], UInt64) -> Void) {
         // Notes come on one thread: those that came before are told first, and later ones wait.
         changes.withLock { changes in
-            for (write, version) in changes.early { follower(write, version) }
+            for (writes, version) in changes.early { follower(writes, version) }
             changes.early = []
             changes.follower = follower
         }
     }
 
-    func commit(_ write: ControlWrite, basis: UInt64) throws(LeibrixError) -> Bool {
-        try link.call("principals.commit", ["write": write.json, "basis": .integer(Int64(basis))]).bool ?? false
+    func commit(_ writes: [ControlWrite], basis: UInt64) throws(LeibrixError) -> Bool {
+        let argument: JSON = ["writes": .array(writes.map(\.json)), "basis": .integer(Int64(basis))]
+        return try link.call("principals.commit", argument).bool ?? false
     }
 }

@@ -33,8 +33,11 @@ extension ViewMaintenance {
     }
 
     /// Whether it reads a source or a stream, whose rows only pass.
-    package func readsEvents(_ object: StreamObject) -> Bool {
-        let inputs = host.inputs(of: object)
+    package func readsEvents(_ object: StreamObject) -> Bool { readsEvents(object, besides: []) }
+
+    /// `ignored` has names in lower case.
+    package func readsEvents(_ object: StreamObject, besides ignored: Set<String>) -> Bool {
+        let inputs = Set<String>(host.inputs(of: object)).subtracting(ignored)
         return host.objects.contains { $0.kind != .view && inputs.contains($0.name.lowercased()) }
     }
 

@@ -26,7 +26,7 @@ package final class RowRules: Sendable {
         let own = relation.security.policies.filter { !$0.value.roles.isDisjoint(with: roles) }
         rules = own.sorted { $0.key < $1.key }.map { name, policy in
             func rewritten(_ condition: TablePolicy.Condition, _ functions: SettingFunctions?) -> RewrittenSQL? {
-                let text = condition.enforced(named: name, catalog, context.datasetDirectory, inlining: functions)
+                let text = condition.enforced(named: name, catalog, context.rightsDirectory, inlining: functions)
                 // It was read when it was stored. Should it be unreadable now, no row meets it.
                 return (try? AccessProfile.rewritten(text, context)) ?? (try? AccessProfile.rewritten("false", context))
             }

@@ -63,16 +63,14 @@ final class TablePolicies: Sendable {
     }
 
     private static func versions(_ context: StatementContext) -> [UInt64] {
-        [
-            context.tableCatalog.version, context.server.datasets?.directoryVersion ?? 0,
-            context.server.principals.version,
-        ]
+        let versions: (datasets: UInt64, principals: UInt64) = context.session.definitionVersions
+        return [context.tableCatalog.version, versions.datasets, versions.principals]
     }
 
     private static func cached(_ key: CacheKey, _ context: StatementContext, make: () -> TablePolicies) -> TablePolicies
     {
         let server = context.server
-        let isCommitted = context.tables?.hasDefined != true && context.work.userChanges.isEmpty
+        let isCommitted = context.tables?.hasDefined != true && !context.work.hasControlChanges
         if isCommitted, let known = server.tablePolicies.value(for: key) { return known }
         let made = make()
         if isCommitted { server.tablePolicies.insert(made, for: key, bytes: made.bytes) }
@@ -83,7 +81,7 @@ final class TablePolicies: Sendable {
         -> TablePolicies
     {
         let secured = SecuredRelation.all(catalog) { context.server.streams?.object($0) }.filter {
-            $0.security.isEnabled && context.datasetDirectory.dataset(schema: $0.name.schema, name: $0.name.name) == nil
+            $0.security.isEnabled && context.rightsDirectory.dataset(schema: $0.name.schema, name: $0.name.name) == nil
         }
         func rules(_ relations: [SecuredRelation], _ roles: Set<String>?) -> [RowRules] {
             guard let roles else { return [] }

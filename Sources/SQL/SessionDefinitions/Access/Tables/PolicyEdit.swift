@@ -16,6 +16,7 @@ struct PolicyEdit: Sendable {
         case .create(let name, let isRestrictive):
             let command = TablePolicy.Command(rawValue: statement.command) ?? .all
             let policy = TablePolicy(command, roles: [PrivilegeGrant.everybody], isRestrictive: isRestrictive)
+            if statement.orReplace { relation.security.policies[name] = nil }
             try add(edited(policy, of: relation), name, to: &relation)
             guard !relation.security.isEnabled else { break }
             return "policy \"\(name)\" has no effect until ALTER TABLE \(relation.name) ENABLE ROW LEVEL SECURITY"

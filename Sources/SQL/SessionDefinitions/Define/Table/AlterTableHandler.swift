@@ -124,6 +124,7 @@ struct AlterTableHandler: StatementWork {
         let (owner, host) = (try context.privileges.newOwner(name), try context.requireStreams())
         guard owner != view.owner else { return Defined() }
         try context.privileges.requireNoBlock(forGrantsOn: [view], "ALTER MATERIALIZED VIEW", alter.name.position)
+        try await context.users.reserveNewRoles()
         try await host.pool.run { () throws(LeibrixError) in try host.setOwner(owner, of: view.name) }
         try await TablePolicyHandler(context).reconcileHostViews(changed: view.name)
         return Defined()

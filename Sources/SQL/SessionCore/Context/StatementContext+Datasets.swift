@@ -1,0 +1,57 @@
+// Catalogs and datasets as a transaction sees them: the committed ones, with its own changes.
+package import Base
+package import Catalog
+internal import DatasetEngine
+internal import DuckDBKit
+internal import StreamHost
+internal import TableEngine
+
+extension StatementContext {
+    /// To look at them.
+    package var datasets: (any DatasetAdministration)? {
+        guard let draft = work.datasetDraft, !draft.isEmpty else { return server.datasets }
+        return server.datasets?.drafting(into: draft)
+    }
+
+    /// To change them in the transaction.
+    package func datasetsForChange() -> (any DatasetAdministration)? {
+        let draft: DefinitionDraft = work.datasetDraft ?? DefinitionDraft()
+        work.datasetDraft = draft
+        return server.datasets?.drafting(into: draft)
+    }
+
+    package var datasetDirectory: DatasetDirectory { datasets?.directory ?? .empty }
+
+    /// For a statement that cannot wait for the commit, and that needs the earlier definitions of its message stored.
+    /// Inside a function, the tables' transaction belongs to its caller and goes on.
+    package func commitEarlierStatements() async throws(LeibrixError) {
+        guard !transaction.isBlock else { return }
+        if isClientStatement { return try await session.commitTables() }
+        guard session.nesting.depth > 0 else { return }
+        let hasDropped: Bool = work.datasetDraft?.droppedNames.isEmpty == false
+        try await DefinitionCommit(self).commitControlStore()
+        if hasDropped { try showOwnRelations() }
+    }
+
+    /// False for a statement that another one runs.
+    package var isClientStatement: Bool { session.nesting.depth == 0 && session.staleReads.enclosingStatements == 0 }
+
+    /// For what cannot be undone if a later statement of the message fails.
+    package func requireLastOfMessage(_ tag: String) throws(LeibrixError) {
+        guard isClientStatement, transaction.hasLaterStatements else { return }
+        throw LeibrixError(
+            .failedTransaction, "\(tag) cannot be followed by other statements in one query",
+            hint: "It cannot be rolled back: send it as a query of its own.", sqlState: "25001")
+    }
+
+    /// Shows the transaction its own materialized views, and hides the datasets that it drops. The engine has those
+    /// until the commit.
+    package func showOwnRelations() throws(LeibrixError) {
+        guard let engine = server.tables else { return }
+        let dropped: [RelationChange] = (work.datasetDraft?.droppedNames ?? []).map {
+            .drop(schema: DatasetName(key: $0).schema, name: DatasetName(key: $0).name)
+        }
+        try engine.override(work.views.relations + dropped, for: tableTransaction())
+        noteDefinitions()
+    }
+}

@@ -1,0 +1,30 @@
+internal import Synchronization
+
+/// Hides a commit that has several parts, such as roles, datasets and tables, until all of them are published.
+///
+/// It is a sequence lock: a reader takes a `mark`, reads, and keeps what it has read only if the gate `isUnchanged`.
+package final class CommitGate: Sendable {
+    private let closings: Atomic<UInt64> = Atomic(0)
+    private let openings: Atomic<UInt64> = Atomic(0)
+
+    package init() {}
+
+    /// Commits may overlap. Each must `open` it again.
+    package func close() { closings.wrappingAdd(1, ordering: .sequentiallyConsistent) }
+    package func open() { openings.wrappingAdd(1, ordering: .sequentiallyConsistent) }
+
+    /// nil while it is closed.
+    package var mark: UInt64? {
+        let opened: UInt64 = openings.load(ordering: .sequentiallyConsistent)
+        return isUnchanged(since: opened) ? opened : nil
+    }
+
+    package func isUnchanged(since mark: UInt64) -> Bool { closings.load(ordering: .sequentiallyConsistent) == mark }
+}
+
+extension [ControlWrite] {
+    /// The tenants whose gates a worker closes while it follows these writes.
+    package var tenantsWithRolesAndDatasets: Set<String> {
+        contains(where: \.key.isPrincipal) ? Set(compactMap(\.key.definingTenant)) : []
+    }
+}

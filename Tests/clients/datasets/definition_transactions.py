@@ -1,0 +1,163 @@
+"""Datasets, catalogs, grants, policies and roles change in transactions.
+
+usage: definition_transactions.py LEIBRIX FOLDER
+"""
+import os
+import sys
+
+from answers import rows, value
+from check import check, checked, done, equal, sized
+from lakes import duckdb
+from own_server import Server, refusal
+from rights_swaps import SALES, SETUP, answers, block, message, only_whole_states, pipeline, policies, roles, swaps
+
+program, folder = sys.argv[1:]
+os.makedirs(f"{folder}/lake", exist_ok=True)
+duckdb.sql(f"COPY ({SALES}) TO '{folder}/lake/sales.parquet'")
+duckdb.sql(f"COPY (SELECT 7 AS parcel) TO '{folder}/lake/parcels.parquet'")
+LAKE = f"WITH (type = 'parquet', uri = 'file://{folder}/lake', dialect = 'postgres')"
+ROUNDS = sized(8, 200)
+DEFINITIONS = """SELECT 'dataset ' || dataset FROM leibrix.datasets
+    UNION ALL SELECT 'catalog ' || catalog || uri FROM leibrix.catalogs
+    UNION ALL SELECT 'policy ' || tablename || policyname || qual FROM pg_policies
+    UNION ALL SELECT 'role ' || rolname FROM pg_roles UNION ALL SELECT 'member' FROM pg_auth_members
+    UNION ALL SELECT 'schema ' || nspname FROM pg_namespace UNION ALL SELECT 'database ' || datname FROM pg_database
+    UNION ALL SELECT 'source ' || source FROM leibrix.sources
+    UNION ALL SELECT 'stream ' || stream FROM leibrix.streams
+    UNION ALL SELECT 'tenant ' || name FROM leibrix.tenants ORDER BY 1"""
+NEW_UNIT = [
+    f"CREATE CATALOG depot {LAKE}",
+    "CREATE SCHEMA hr",
+    "CREATE USER omar PASSWORD 'p'",
+    "CREATE DATASET hr.pay FROM depot.sales WITH (fallback = false, private = true)",
+    "ALTER DATASET hr.pay SET (refresh = '1h')",
+    "COMMENT ON COLUMN hr.pay.unit IS 'the payer'",
+    "CREATE POLICY own ON hr.pay USING (unit = 'trade')",
+    "GRANT USAGE ON SCHEMA hr TO omar",
+    "GRANT SELECT (id) ON hr.pay TO omar",
+    "CREATE VIEW hr.ids AS SELECT id FROM hr.pay",
+]
+
+
+with Server(program, folder) as server:
+    admin, other = server.connect(), server.connect()
+    admin.execute(f"CREATE CATALOG lake {LAKE}; {SETUP}")
+    rita = server.connect("rita")
+
+    for send in block, message, pipeline:
+        for statements in policies, roles:
+            check(
+                f"a reader sees all of a {send.__name__} that changes {statements.__name__}, or nothing of it",
+                lambda: only_whole_states(answers([rita], swaps(admin, send, statements, ROUNDS))),
+            )
+
+    @checked
+    def _():
+        """a grant on a schema and a policy come and go together"""
+        admin.execute("CREATE SCHEMA vault; CREATE DATASET vault.keys FROM lake.sales; REFRESH DATASET vault.keys")
+        admin.execute("GRANT SELECT ON vault.keys TO rita; CREATE POLICY own ON vault.keys USING (true)")
+
+        def statements(row: int) -> list[str]:
+            if row == 2:
+                return ["GRANT USAGE ON SCHEMA vault TO rita", "ALTER POLICY own ON vault.keys USING (id = 1)"]
+            return ["REVOKE USAGE ON SCHEMA vault FROM rita", "ALTER POLICY own ON vault.keys USING (true)"]
+
+        seen = answers([rita], swaps(admin, block, statements, ROUNDS), "SELECT count(*) FROM vault.keys")
+        assert seen <= {"42501", (1,)}, seen
+        block(admin, ["DROP SCHEMA vault CASCADE"])
+
+    @checked
+    def _():
+        """CREATE OR REPLACE POLICY replaces all of a policy, on datasets and tables"""
+        admin.execute("CREATE TABLE notes AS TABLE sales; GRANT SELECT ON notes TO rita")
+        admin.execute("ALTER TABLE notes ENABLE ROW LEVEL SECURITY; CREATE POLICY open ON notes USING (true)")
+        for name in "sales", "notes":
+            for clauses, want in [("AS RESTRICTIVE USING (id = 2)", 2), ("TO traders USING (false)", 6),
+                                  ("AS RESTRICTIVE TO clerks USING (id = 1)", 1)]:
+                admin.execute(f"CREATE OR REPLACE POLICY own ON {name} {clauses}")
+                equal(value(rita, f"SELECT sum(id) FROM {name}"), want)
+            equal(refusal(admin, f"CREATE OR REPLACE POLICY own ON {name} USING (typo)").sqlstate, "42703")
+            equal(value(rita, f"SELECT sum(id) FROM {name}"), 1)
+
+    @checked
+    def _():
+        """a failed message leaves nothing"""
+        admin.execute("CREATE SOURCE scans (id int); CREATE DATABASE ledger")
+        before = rows(admin, DEFINITIONS)
+        for sql, state in [
+            ("DROP POLICY own ON sales; REFRESH DATASET sales", "22012"),
+            ("; ".join(NEW_UNIT), "22012"),
+            ("DROP DATASET sales; DROP DATASET costs; DROP CATALOG lake", "22012"),
+            ("REVOKE ALL ON notes FROM rita; REVOKE clerks FROM rita; DROP USER rita", "22012"),
+            ("CREATE TENANT trial; CREATE USER tim TENANT trial", "22012"),
+            ("CREATE ROLE tess; CREATE DATABASE trial OWNER tess", "22012"),
+            ("CREATE SOURCE taps (n int); CREATE MATERIALIZED VIEW tapped AS SELECT sum(n) FROM taps", "22012"),
+            ("CREATE STREAM seen AS SELECT * FROM scans", "22012"),
+            ("CREATE ROLE early; BEGIN; ROLLBACK", "22012"),
+            ("DROP DATABASE ledger", "25001"),
+            ("DROP SOURCE scans", "25001"),
+        ]:
+            equal((sql, refusal(admin, f"{sql}; SELECT 1 / 0").sqlstate), (sql, state))
+            equal((sql, rows(admin, DEFINITIONS)), (sql, before))
+        equal(value(rita, "SELECT sum(id) FROM sales"), 1)
+
+    @checked
+    def _():
+        """a block's catalog, dataset, policy and user appear at its commit"""
+        before = rows(admin, DEFINITIONS)
+        for end in "ROLLBACK", "COMMIT":
+            for sql in "BEGIN", *NEW_UNIT, "SAVEPOINT s", "DROP DATASET hr.pay", "ROLLBACK TO s", "SAVEPOINT t":
+                admin.execute(sql)
+            for sql, state in [("TABLE hr.pay", "55000"), ("REFRESH DATASET hr.pay", "25001"),
+                               ("DROP CATALOG depot", "55006"), ("CREATE TABLE hr.pay (n int)", "42P07")]:
+                equal((sql, refusal(admin, sql).sqlstate), (sql, state))
+                admin.execute("ROLLBACK TO t")
+            equal(rows(other, DEFINITIONS), before)
+            admin.execute(end)
+        admin.execute("REFRESH DATASET hr.pay")
+        omar = server.connect("omar")
+        equal(rows(omar, "SELECT id FROM hr.pay"), [(2,)])
+        equal(refusal(omar, "SELECT unit FROM hr.pay").sqlstate, "42501")
+        equal(value(admin, "SELECT col_description('hr.pay'::regclass, 2)"), "the payer")
+        equal(value(admin, "SELECT count(*) FROM hr.ids"), 3)
+
+    @checked
+    def _():
+        """a dropped dataset's name can pass to a new dataset or a view in the same block"""
+        admin.execute("CREATE DATASET moving FROM lake.sales WITH (fallback = true); REFRESH DATASET moving")
+        with admin.transaction():
+            admin.execute("DROP DATASET moving; SAVEPOINT s")
+            equal(refusal(admin, "TABLE moving").sqlstate, "42P01")
+            admin.execute("ROLLBACK TO s; CREATE DATASET moving FROM lake.parcels WITH (fallback = true)")
+            admin.execute("CREATE POLICY own ON moving USING (parcel > 0)")
+            equal([rows(admin, "TABLE moving"), value(other, "SELECT count(*) FROM moving")], [[(7,)], 3])
+        admin.execute("REFRESH DATASET moving")
+        equal(rows(other, "TABLE moving"), [(7,)])
+        block(admin, ["DROP DATASET moving", "CREATE VIEW moving AS SELECT 8"])
+        equal(rows(other, "TABLE moving"), [(8,)])
+
+    @checked
+    def _():
+        """of two blocks that conflict, the later one fails and leaves nothing"""
+        admin.execute("BEGIN; CREATE TABLE beside (n int); CREATE ROLE late; CREATE DATASET twice FROM lake.sales")
+        other.execute("CREATE DATASET twice FROM lake.parcels")
+        equal(refusal(admin, "COMMIT").sqlstate, "42P07")
+        equal(rows(admin, "SELECT to_regclass('beside'), to_regrole('late')"), [(None, None)])
+        admin.execute("BEGIN; GRANT SELECT ON twice TO rita")
+        other.execute("DROP DATASET twice; CREATE DATASET twice FROM lake.sales WITH (private = true)")
+        equal(refusal(admin, "COMMIT").sqlstate, "40001")
+
+    @checked
+    def _():
+        """REFRESH commits the definitions before it, with their schema"""
+        sql = "CREATE SCHEMA kept; CREATE DATASET kept.d FROM lake.sales; REFRESH DATASET kept.d; SELECT 1 / 0"
+        equal(refusal(admin, sql).sqlstate, "22012")
+        equal(value(admin, "SELECT count(*) FROM kept.d, pg_namespace WHERE nspname = 'kept'"), 3)
+
+    committed = rows(admin, DEFINITIONS)
+    admin.execute("BEGIN; DROP POLICY own ON sales; DROP DATASET costs; CREATE DATASET never FROM lake.sales")
+
+with Server(program, folder) as server:
+    check("after a crash, only what was committed is there", lambda: equal(rows(server, DEFINITIONS), committed))
+
+done()
