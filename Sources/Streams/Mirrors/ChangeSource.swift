@@ -194,7 +194,7 @@ package struct Alteration: Sendable, Equatable {
 /// Tables are numbered as `follow` was given them.
 package enum ChangeEvent {
     /// An insert has no `old`, a delete no `new`. `old` has at least the key; nil in `new` is an unchanged value.
-    /// `cascades` is false where the session had turned foreign keys off.
+    /// `cascades` is false where the session had turned foreign keys off, or the log has their changes.
     case row(table: Int, old: [Value?]?, new: [Value?]?, cascades: Bool = true)
     case truncate(table: Int)
     /// The rows that follow look as described, but a column may have been replaced by one of the same name.

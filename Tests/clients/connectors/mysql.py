@@ -468,6 +468,22 @@ with running:
         same("prepared")
 
     @checked
+    def unknown_flags():
+        """a rows event with a flag of a later server stops its mirror"""
+        mirror("flagged")
+        same("flagged")
+        server.__exit__()
+        name = source("FLUSH BINARY LOGS; UPDATE flagged SET a = 9; SHOW BINARY LOGS")[-1][0]
+        [start] = [row[1] for row in source(f"SHOW BINLOG EVENTS IN '{name}'") if row[2].startswith("Update_rows")]
+        with open(f"{mysql.folder}/data/{name}", "r+b") as log:
+            # The flags' high byte, behind the header and the table's id.
+            log.seek(start + 19 + 6 + 1)
+            log.write(b"\x20")
+        server.restart()
+        server.reports("mirror", "flagged", "STOPPED", "unknown flag 0x2000")
+        server.execute("DROP MIRROR flagged")
+
+    @checked
     def purged():
         """a purged binlog leads to a new snapshot"""
         mirror("behind")

@@ -46,8 +46,13 @@ struct BinlogDecoder {
     /// LOG_EVENT_THREAD_SPECIFIC_F: a name in the statement may be that of a temporary table.
     private static let usesTemporaryTables: UInt64 = 4
 
-    /// NO_FOREIGN_KEY_CHECKS_F of a rows event.
-    private static let ignoresForeignKeys: UInt64 = 2
+    /// A rows event has no cascades to derive with NO_FOREIGN_KEY_CHECKS_F, or with USE_SQL_FOREIGN_KEY_F, by which
+    /// MySQL 9.6 says that it has logged them.
+    private static let withoutCascades: UInt64 = 0x02 | 0x10
+    /// Also STMT_END_F, RELAXED_UNIQUE_CHECKS_F, COMPLETE_ROWS_F and MariaDB's NO_CHECK_CONSTRAINT_CHECKS_F.
+    private static let knownRowFlags: UInt64 = withoutCascades | 0x01 | 0x04 | 0x08 | 0x80
+    /// TM_BIT_LEN_EXACT_F, TM_REFERRED_FK_DB_F, TM_GENERATED_INVISIBLE_PK_F and MariaDB's TM_BIT_HAS_TRIGGERS_F.
+    private static let knownTableFlags: UInt64 = 0x01 | 0x02 | 0x04 | 0x4000
 
     /// What the log itself does not tell.
     struct Lookups {
@@ -237,13 +242,17 @@ struct BinlogDecoder {
 
     private mutating func map(_ reader: inout LogReader) throws(LeibrixError) -> [ChangeEvent] {
         let id = try reader.littleEndian(6)
-        try reader.take(3)
+        let flags: UInt64 = try reader.littleEndian(2)
+        try reader.take(1)
         let schema = try reader.terminatedText()
         try reader.take(1)
         let path = [schema, try reader.terminatedText()]
         guard let table = numbers[path] else { return [] }
         touched.insert(table)
         guard let lookups, tables[table].after < position.packed else { return [] }
+        if let reason = Self.unknown(flags & ~Self.knownTableFlags) {
+            return [.unreadable(table: table, reason: reason)]
+        }
         let codes = try reader.take(try reader.packed())
         let period = tables[table].table.identity == SourceTable.hiddenPeriodIdentity ? 2 : 0
         let hidden = codes.dropFirst(types[table].count)
@@ -272,13 +281,20 @@ struct BinlogDecoder {
         return []
     }
 
+    /// Why a mirror stops at these flags, which may change what its rows mean; nil for none.
+    private static func unknown(_ flags: UInt64) -> String? {
+        flags == 0 ? nil : "the binlog has the unknown flag 0x\(String(flags, radix: 16)), which needs a newer Leibrix"
+    }
+
     private func rows(_ kind: Kind, of table: Int, _ columns: [BinlogColumn], _ reader: inout LogReader)
         throws(LeibrixError) -> [ChangeEvent]
     {
         guard kind.rawValue <= Kind.delete.rawValue else {
             throw LeibrixError(.notSupported, "binlog_row_value_options and log_bin_compress must be off")
         }
-        let cascades = try reader.littleEndian(2) & Self.ignoresForeignKeys == 0
+        let flags: UInt64 = try reader.littleEndian(2)
+        if let reason = Self.unknown(flags & ~Self.knownRowFlags) { throw LeibrixError(.notSupported, reason) }
+        let cascades: Bool = flags & Self.withoutCascades == 0
         if kind.rawValue >= Kind.insert.rawValue { try reader.take(Int(try reader.littleEndian(2)) - 2) }
         _ = try reader.packed()
         let (hasOld, hasNew) = (kind != .insert && kind != .insertV1, kind != .delete && kind != .deleteV1)
