@@ -86,8 +86,9 @@ struct FlightTests {
             CREATE USER reader@'127.0.0.1' IDENTIFIED BY 'secret'; GRANT SELECT ON shop.* TO reader@'127.0.0.1'
             """)
         let bench = try await Bench(Folder())
-        func create(_ name: String, port: Int, _ more: [SpecOption] = []) async throws {
-            let options = [SpecOption("type", "starrocks"), SpecOption("uri", .string("mysql://reader:secret@127.0.0.1:\(port)/shop"))]
+        func create(_ name: String, port: Int, _ more: [SpecOption] = [], mode: String = "disabled") async throws {
+            let uri = "mysql://reader:secret@127.0.0.1:\(port)/shop?ssl-mode=\(mode)"
+            let options = [SpecOption("type", "starrocks"), SpecOption("uri", .string(uri))]
             try await bench.engine.createCatalog(tenant: "default", name: name, options: options + more)
             try await bench.engine.createDataset(tenant: "default", name: name, source: [name, "t"], options: [], wait: true)
         }
@@ -100,6 +101,12 @@ struct FlightTests {
         try await create("declined", port: frontend.port, [SpecOption("flight_port", .integer(0))])
         #expect(asText[0] == "text")
         #expect(try ["offered", "told", "declined"].map { try bench.rows("FROM \($0)")[0] } == [asColumns, asColumns, asText])
+        // The Flight server has no TLS, and gets the password only on request.
+        try await create("careful", port: frontend.port, mode: "preferred")
+        #expect(try bench.rows("FROM careful") == [asText])
+        let told = [SpecOption("flight_port", .integer(Int64(flight.port)))]
+        let refusal = await failure { try await create("refused", port: mysql.port, told, mode: "preferred") }
+        #expect(refusal?.hint?.contains("sslmode") == true)
         try flight.run("DROP TABLE shop.t")
         try await bench.refresh("offered")
         #expect(try bench.rows("FROM offered") == [asText])

@@ -17,10 +17,11 @@ extension ServerAdapter {
         guard let flightDriverDirectory, let port = flightPort, Int(port) != 0 else {
             return try readOnce(table, path, connection)
         }
-        // As MySQL's clients do: encrypted where the server can, and otherwise not unless that was asked for.
+        // Unlike MySQL's protocol, Flight sends the password itself, so that goes without TLS only on request.
         let mode = serverOption(["sslmode", "ssl_mode", "ssl-mode"])?.lowercased() ?? "preferred"
+        let mayDropTLS: Bool = mode == "preferred" && serverOption(["password", "passwd"])?.isEmpty != false
         var reasons: [String] = []
-        for scheme in mode == "disabled" ? ["grpc"] : mode == "preferred" ? ["grpc+tls", "grpc"] : ["grpc+tls"] {
+        for scheme in mode == "disabled" ? ["grpc"] : mayDropTLS ? ["grpc+tls", "grpc"] : ["grpc+tls"] {
             do throws(LeibrixError) {
                 let flight = FlightAdapter(catalog: try flightCatalog(scheme, port), extensionDirectory: flightDriverDirectory)
                 return try read(table, path, poll, flight, connection)
@@ -31,7 +32,10 @@ extension ServerAdapter {
         let reason = reasons.joined(separator: "; ")
         guard catalog["flight_port"] == nil else {
             throw LeibrixError(
-                .sourceUnavailable, "Arrow Flight SQL at port \(port) gives no rows: \(reason)", hint: "With flight_port = 0 rows come by MySQL's protocol.")
+                .sourceUnavailable, "Arrow Flight SQL at port \(port) gives no rows: \(reason)",
+                hint:
+                    "With flight_port = 0 rows come by MySQL's protocol. With sslmode = 'disabled' the password is sent without TLS."
+            )
         }
         // A port that is offered need not be within reach, nor the back ends that it sends readers to.
         Log.warning("source.flight", .text("catalog", catalog.name), .text("error", reason))
