@@ -53,7 +53,7 @@ import Testing
                 c.create_table('ns.t', schema=rows(0, 1).schema, location='s3a://lake/wh/ns/t', properties={'write.data.path': 's3n://lake/wh/ns/t/data'}).append(rows(0, 900))
                 """)
         let bench = try await Bench(folder)
-        try await bench.createCatalog("iceberg", options(server, "s3://lake/wh"))
+        try await bench.createCatalog("iceberg", options(server, "s3://lake/wh") + [SpecOption("catalog", "none")])
         try await bench.create("t", from: ["ns", "t"], ["time_column": "d", "granularity": "month"])
         #expect(try bench.rows("SELECT count(*), sum(id) FROM t") == [[900, .hugeInt(404_550)]])
         #expect(try bench.epochs("t").count == 3)

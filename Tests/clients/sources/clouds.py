@@ -61,7 +61,7 @@ with cloud.Seaweed(f"{folder}/weed") as weed:
         put("mine/" + key, content)
     rest = cloud.RESTCatalog(tables)
     PLACES = f"buckets = ['s3://lake/mine'], hosts = ['{store.address}', '{rest.address}']"
-    MINE = {"type": "files", "uri": "s3://lake/mine"}
+    MINE = {"type": "files", "uri": "s3://lake/mine", "catalog": "none"}
 
     tls, os.environ["CURL_CA_INFO"] = cloud.self_signed(folder)
 
@@ -226,7 +226,7 @@ with cloud.Seaweed(f"{folder}/weed") as weed:
         def _():
             """Google Cloud Storage by HMAC keys"""
             for table, wanted in ("t", 15), ("c", 1), ("own", 2), ("changes", 4):
-                found = size(server, table, type="files", uri="gs://lake/mine", **keys())
+                found = size(server, table, type="files", uri="gs://lake/mine", catalog="none", **keys())
                 equal((found, signers()), (wanted, {"first"}))
 
         @checked

@@ -180,7 +180,7 @@ with Server(program, f"{folder}/server") as server:
         """after a delete, an append to 200 files in a bucket takes at most 30 requests"""
         store = BucketFiles.store = MemoryBucket()
         remote = iceberg(f"{folder}/remote", warehouse="s3://lake/wh", **{"py-io-impl": "iceberg_commits.BucketFiles"})
-        bucket = catalog(server, type="iceberg", uri="s3://lake/wh", **store.options)
+        bucket = catalog(server, type="iceberg", uri="s3://lake/wh", catalog="none", **store.options)
 
         def events(start):
             return {"id": range(start, start + 5), "seen": [DAY] * 5}

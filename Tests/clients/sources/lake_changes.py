@@ -81,7 +81,7 @@ os.environ.update(AWS_CONFIG_FILE=f"{folder}/config", AWS_SHARED_CREDENTIALS_FIL
 os.environ.update(AWS_ENDPOINT_URL_STS=roles.uri, AWS_ACCESS_KEY_ID="server", AWS_SECRET_ACCESS_KEY="server-secret")
 
 with Server(program, f"{folder}/server") as server:
-    lake = catalog(server, type="files", uri="s3a://lake", **store.options)
+    lake = catalog(server, type="files", uri="s3a://lake", catalog="none", **store.options)
 
     @checked
     def _():
@@ -186,7 +186,8 @@ with Server(program, f"{folder}/server") as server:
         written(uri := "wasbs://box@account.blob.core.windows.net/snow")
         login = {"endpoint": f"{azure.uri}/account", "account": "account", "account_key": azure.KEY}
         for place in uri, "az://box/snow":
-            equal(count(server, load(server, catalog(server, type="iceberg", uri=place, **login) + ".ns.t")), 3)
+            source = catalog(server, type="iceberg", uri=place, catalog="none", **login)
+            equal(count(server, load(server, f"{source}.ns.t")), 3)
         options = option_list(type="files", uri="abfss://box@account.localhost/t", account="account", sas_token="s")
         refused(server, f"CREATE CATALOG x WITH {options}", "no endpoint for account.localhost")
 

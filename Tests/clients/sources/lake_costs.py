@@ -206,7 +206,7 @@ with Server(program, f"{folder}/server") as server:
             ("iceberg", "v{}.metadata.json", 3),
         ):
             (table := ManyManifests(f"{kind}/ns/t", pattern)).commit(manifests)
-            source = catalog(server, type=kind, uri=f"s3://lake/{kind}", **store.options)
+            source = catalog(server, type=kind, uri=f"s3://lake/{kind}", catalog="none", **store.options)
             begun, seconds, _ = time.monotonic(), server.processor_seconds(), store.taken()
             used = []
             (watch := threading.Thread(target=note_start, args=[used], daemon=True)).start()

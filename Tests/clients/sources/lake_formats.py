@@ -2,8 +2,12 @@
 
   lake_formats.py LEIBRIX FOLDER
 """
+import contextlib
 import json
+import os
 import pathlib
+import shutil
+import sqlite3
 import sys
 
 from check import checked, done, equal
@@ -40,7 +44,8 @@ def rename_counts(path):
 with Server(program, folder) as server:
     lake = iceberg(f"{folder}/pointer", warehouse=f"file://{folder}/lake")
     write(folder, {"lake/README": "tables"})
-    parquet, delta, by_folder = (catalog(server, type=t, uri=f"{folder}/lake") for t in ("parquet", "delta", "iceberg"))
+    parquet, delta = (catalog(server, type=kind, uri=f"{folder}/lake") for kind in ("parquet", "delta"))
+    by_folder = catalog(server, type="iceberg", uri=f"{folder}/lake", catalog="none")
 
     @checked
     def _():
@@ -63,6 +68,24 @@ with Server(program, folder) as server:
         refused(server, f"CREATE DATASET again FROM {by_folder}.ns.again", "table-uuid")
         by_pointer = catalog(server, type="iceberg", uri=lake.properties["uri"])
         equal(count(server, load(server, f"{by_pointer}.ns.again")), 2)
+
+    @checked
+    def _():
+        """an Iceberg commit that failed is served only on request"""
+        (table := lake.create_table("ns.failed", ids(0).schema)).append(ids(1))
+        committed = table.metadata_location
+        table.append(ids(1))
+        with contextlib.closing(sqlite3.connect(f"{folder}/pointer/catalog.db")) as database, database:
+            database.execute("UPDATE iceberg_tables SET metadata_location = ? WHERE table_name = 'failed'", [committed])
+        sources = [catalog(server, type=kind, uri=f"{folder}/lake") + ".ns.failed" for kind in ("iceberg", "files")]
+        for source in sources:
+            refused(server, f"CREATE DATASET failed FROM {source}", "whether its commit", "catalog = 'none'")
+        equal(count(server, load(server, f"{by_folder}.ns.failed")), 2)
+        # A SQLite catalog beside the warehouse is asked.
+        shutil.copy(f"{folder}/pointer/catalog.db", f"{folder}/beside.db")
+        equal([count(server, load(server, source)) for source in sources], [1, 1])
+        os.remove(f"{folder}/beside.db")
+        refused(server, f"CREATE CATALOG odd WITH (type = 'iceberg', uri = '{folder}', catalog = 'x')", "'none'")
 
     @checked
     def _():

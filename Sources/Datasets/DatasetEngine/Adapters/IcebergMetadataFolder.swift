@@ -47,7 +47,9 @@ struct IcebergMetadataFolder {
         return words.count == 5 ? -1 : words.first.flatMap { Int($0.trimmingPrefix("v")) } ?? -1
     }
 
-    func current() throws(LeibrixError) -> SourceFile? {
+    /// `committedName` asks the table's catalog, if one is at hand. With `acceptsUncommitted` the newest file counts even
+    /// where only a catalog knows whether it was committed.
+    func current(committedName: () -> String?, acceptsUncommitted: Bool) throws(LeibrixError) -> SourceFile? {
         guard let highest = entries.last else { return nil }
         if let hint, var chosen = try entry(namedBy: hint) {
             // The hint is written after the commit, and a writer may fail in between.
@@ -57,6 +59,7 @@ struct IcebergMetadataFolder {
             try refuseNewer(than: chosen, among: entries.filter { $0.file.age >= hint.age }, isHinted: true)
             return chosen.file
         }
+        if !highest.isCommitted, let name = committedName() { return try lake.file("\(folder)/\(name)") }
         // A table that was dropped and created again leaves both histories here, so some version is there twice.
         if let twins = zip(entries, entries.dropFirst()).first(where: { $0.version == $1.version }) {
             for twin in [twins.0, twins.1] { try requireSameTable(twin, highest) }
@@ -65,6 +68,16 @@ struct IcebergMetadataFolder {
             throw unknown("\(rival.file.name) and \(highest.file.name) have the same version")
         }
         try refuseNewer(than: highest, among: entries, isHinted: false)
+        if highest.isCommitted || acceptsUncommitted { return highest.file }
+        // A table that has been put here has no catalog to ask about this folder.
+        guard try heads.head(of: highest.file, lake)?.isPortable == true else {
+            throw LeibrixError(
+                .validationFailed,
+                "\(highest.file.uri) was written for a catalog, and only that knows whether its commit has succeeded",
+                hint:
+                    "Read the table through its catalog (REST, Glue or SQL). To read the newest file, whose commit may "
+                    + "have failed, create or alter the catalog here with the option catalog = 'none'.")
+        }
         return highest.file
     }
 

@@ -1,4 +1,5 @@
 internal import Base
+internal import LakeFormats
 internal import Platform
 
 /// What a loader has read to choose among metadata files, by the files' marks, so that an idle poll only lists.
@@ -9,6 +10,8 @@ final class IcebergMetadataHeads: Sendable {
         let sequenceNumber: Int64
         /// The names of the files in its metadata log.
         let predecessors: [String]
+        /// The table's location is relative, so it is read from wherever it has been put.
+        let isPortable: Bool
     }
 
     private static let filesMax: Int = 1_000
@@ -26,7 +29,8 @@ final class IcebergMetadataHeads: Sendable {
         let head: Head = Head(
             table: json["table-uuid"]?.string, updatedMS: json["last-updated-ms"]?.integer ?? 0,
             sequenceNumber: json["last-sequence-number"]?.integer ?? 0,
-            predecessors: log.compactMap { $0["metadata-file"]?.string?.fileName })
+            predecessors: log.compactMap { $0["metadata-file"]?.string?.fileName },
+            isPortable: json["location"]?.string.map(IcebergMetadata.isRelative) == true)
         heads.withLock { Self.keep(head, of: file, in: &$0) }
         return head
     }

@@ -156,7 +156,11 @@ struct IcebergWarehouse {
 
     /// Returns nil for a folder without metadata files.
     func currentVersion(in folder: String, _ connection: Connection) throws(LeibrixError) -> IcebergVersion? {
-        try IcebergMetadataFolder(folder, LoaderFiles(catalog, lakes, connection), lakes.metadataHeads).current()
+        let files = try IcebergMetadataFolder(folder, LoaderFiles(catalog, lakes, connection), lakes.metadataHeads)
+        func committedName() -> String? {
+            IcebergSQLCatalog.search(above: folder) { (try? requireAllowed($0)) == nil ? nil : $0 }?.name
+        }
+        return try files.current(committedName: committedName, acceptsUncommitted: catalog["catalog"] == "none")
             .map { IcebergVersion($0) }
     }
 

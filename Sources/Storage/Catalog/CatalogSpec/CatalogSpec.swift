@@ -52,7 +52,9 @@ extension CatalogSpec {
             ("nested_namespaces", false, false),
         ]
         switch type {
-        case .iceberg: return [("uri", true, false), ("catalog_name", false, false)] + rest + objectStore
+        case .iceberg:
+            return [("uri", true, false), ("catalog_name", false, false), ("catalog", false, false)] + rest
+                + objectStore
         case .ducklake:
             return [("uri", true, false), ("metadata_schema", false, false), ("data_path", false, false)] + objectStore
         case .unity:
@@ -66,7 +68,9 @@ extension CatalogSpec {
             }
             return [("region", true, false), ("uri", false, false), ("catalog_id", false, false)] + s3
         case .delta, .parquet: return [("uri", true, false)] + objectStore
-        case .files: return [("uri", true, false)] + objectStore + FileOptions.names.map { ($0, false, false) }
+        case .files:
+            return [("uri", true, false), ("catalog", false, false)] + objectStore
+                + FileOptions.names.map { ($0, false, false) }
         case .postgres, .mysql: return server
         case .starrocks: return server + [("flight_port", false, false)]
         case .trino: return [("uri", true, false), ("catalog_name", true, false), ("user", false, false), ("password", false, true), ("token", false, true)]
@@ -143,6 +147,11 @@ extension CatalogSpec {
         }
         if let style = options["url_style"], style != "path", style != "vhost" {
             throw LeibrixError(.invalidOption, "option \"url_style\" does not take '\(style)'", hint: "It takes 'path' or 'vhost'.")
+        }
+        if let word = options["catalog"], word != "none" || type == .iceberg && (isREST || metadataDatabase != nil) {
+            throw LeibrixError(
+                .invalidOption, "option \"catalog\" does not take '\(word)' here",
+                hint: "It takes 'none', where uri is a folder or a bucket. Otherwise give the Iceberg catalog as uri.")
         }
         if let flag = options["use_ssl"], flag != "true", flag != "false" {
             throw LeibrixError(.invalidOption, "option \"use_ssl\" does not take '\(flag)'", hint: "It takes true or false.")
