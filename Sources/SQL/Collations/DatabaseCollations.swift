@@ -31,6 +31,9 @@ package struct DatabaseCollations: Sendable, Equatable {
             || named.keys.contains { CollationName.ofClause($0.name) != CollationName.bytes }
     }
 
+    /// Whether a relation's texts have these collations.
+    package func covers(_ relation: DatasetName) -> Bool { coversAll || relations[relation] != nil }
+
     /// The default of the database's own tables.
     package var ofTables: String { coversAll ? standard : CollationName.bytes }
 

@@ -69,6 +69,25 @@ public final class SourceLease: Sendable {
         }
     }
 
+    /// After `declareRelations`. Throws 42P21 if the query compares text by one of the collations that this macro defines.
+    package func requireByteOrder(
+        _ sql: String, _ parameters: [Int: (value: Value, type: DataType)], collations macro: String
+    ) async throws(LeibrixError) {
+        try await pool.run { [self] () throws(LeibrixError) in
+            try connection.makeDialectMacro(macro)
+            defer { try? connection.makeDialectMacro("DROP MACRO lbx_collations") }
+            connection.setDialect(scope.dialect, scope.dayOrder)
+            defer { connection.setDialect(.duckDB) }
+            // Some statements are planned only once their parameters have values.
+            let query = try connection.prepare("SELECT lbx_require_byte_order() FROM (\(sql)\n) AS query LIMIT 0")
+            for (index, name) in query.parameterNames.enumerated() {
+                guard let parameter = Int(name).flatMap({ parameters[$0] }) else { continue }
+                try query.bind(index, parameter.value, as: parameter.type)
+            }
+            _ = try query.execute(streaming: false)
+        }
+    }
+
     /// Has a query run where the sources are read, its $n bound by number. Returns the query that gives its rows on `connection`, all of which are
     /// there by then, and from one state of each source. `isShared`: the same question, asked by others at the moment, may have the same answer.
     public func answer(

@@ -99,6 +99,28 @@ struct SourceRoute: StatementWork {
         }
     }
 
+    /// The source's instance has no collations, so it must not run a statement that needs one. Throws `notReady`.
+    func requireByteOrder(
+        _ request: EngineRequest, _ reads: SourceReads, _ datasets: any DatasetAdministration,
+        _ control: StatementControl
+    ) async throws(LeibrixError) {
+        guard let collations = context.server.collations.current,
+            reads.datasets.contains(where: { collations.covers(DatasetName(key: $0)) })
+        else { return }
+        let text = try SQLText(request.text.sql)
+        let query: String = text.string(0..<(text.tokens.last { $0.kind != .semicolon && $0.kind != .end }?.end ?? 0))
+        let lease: SourceLease = try await openSource(reads, datasets, control)
+        try await lease.declareRelations(check: control.check)
+        do throws(LeibrixError) {
+            try await lease.requireByteOrder(query, request.parameters, collations: collations.engineMacro)
+        } catch  where error.sqlState == "42P21" {
+            throw reads.explained(
+                LeibrixError(
+                    .notReady, "a dataset's source cannot answer, since \(error.message)",
+                    hint: "Run the statement when its rows are in memory, or order by bytes with COLLATE \"C\"."))
+        }
+    }
+
     /// Waits, without a thread, while a catalog is at its limits.
     func openSource(_ reads: SourceReads, _ datasets: any DatasetAdministration, _ control: StatementControl)
         async throws(LeibrixError) -> SourceLease

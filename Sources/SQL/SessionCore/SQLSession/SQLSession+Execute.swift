@@ -231,8 +231,7 @@ extension SQLSession {
             if !started.isOfSource { lastExecutor = started.stream.executorNumber }
             // A cursor's time is that of each FETCH, not of its life.
             if isCursor { deadline.map(server.deadlines.disarm) }
-            var notices = takeFunctionNotices() + (routed.notice.map { [$0] } ?? []) + warnings(plan)
-            if started.isOfSource { notices += warnings(ofSourceAnswer: plan) }
+            let notices = takeFunctionNotices() + (routed.notice.map { [$0] } ?? []) + warnings(plan)
             let isHit = started.stream.isPlanHit
             record?.update { $0.isPlanCached = isHit }
             if started.isFinished, !started.isOfSource, !hasAsked { routed.store(plan.columns, started.batches) }

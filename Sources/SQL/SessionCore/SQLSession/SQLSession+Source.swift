@@ -69,6 +69,7 @@ extension SQLSession {
         defer { span?.end() }
         transaction.hasRead = true
         do throws(LeibrixError) {
+            try await SourceRoute(context).requireByteOrder(request, reads, datasets, control)
             let lease = try await SourceRoute(context).openSource(reads, datasets, control)
             lease.scope.splits = splits
             defer { lease.newerDatasets.first.map(routed.noteNewerSnapshot) }

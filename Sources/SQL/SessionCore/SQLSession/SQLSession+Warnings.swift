@@ -1,6 +1,5 @@
 internal import Base
 internal import Catalog
-internal import Collations
 internal import DuckDBKit
 internal import Platform
 internal import SQLPlanning
@@ -33,16 +32,6 @@ extension SQLSession {
         }
         guard !mirrors.isEmpty || description.datasetFacts != nil else { return ofDatasets }
         return ofDatasets + warnings(ofMirrors: mirrors)
-    }
-
-    /// The instance that reads sources has no collations.
-    func warnings(ofSourceAnswer plan: EnginePlan) -> [LeibrixError] {
-        guard server.collations.current != nil, plan.parsed.text.mayOrderText(plain: context.namesWithoutText) else {
-            return []
-        }
-        let message: String = "a dataset's source has answered, so text was ordered and compared by its bytes"
-        let hint: String = "The collation applies when all datasets of the query are READY."
-        return [LeibrixError(.notReady, message, hint: hint, sqlState: "01000")]
     }
 
     func warnings(_ statement: PointStatement) -> [LeibrixError] {
