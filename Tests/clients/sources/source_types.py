@@ -55,4 +55,23 @@ with postgres() as (source, options), Server(program, folder) as server:
         for value in ["air", "air   ", "rail  ", "rail", "air "]:
             agrees(f"SELECT count(*) FROM parcels WHERE mode = '{value}'")
 
+    @checked
+    def _():
+        """another type makes a new version, also one that the old type holds; without following, a changed value stops"""
+        changes = [("char(5)", "varchar(20)", True), ("char(5)", "char(7)", True), ("float8", "real", True)]
+        for number, (old, new, stops) in enumerate([*changes, ("bigint", "int", False), ("varchar(5)", "text", False)]):
+            name = f"retyped{number}"
+            source.execute(f"CREATE TABLE {name} AS SELECT 0.1::{old} AS v")
+            for dataset, action in (name, "follow"), (f"{name}_stops", "stop"):
+                options = f"dialect = 'postgres', on_schema_change = '{action}'"
+                server.execute(f"CREATE DATASET {dataset} FROM pg.{name} WITH ({options})")
+                server.execute(f"REFRESH DATASET {dataset}")
+            source.execute(f"ALTER TABLE {name} ALTER v TYPE {new}")
+            server.execute(f"REFRESH DATASET {name}")
+            agrees(f"SELECT v, v::text FROM {name}")
+            declared = f"SELECT atttypid, atttypmod FROM pg_attribute WHERE attrelid = '{name}'::regclass AND attnum = 1"
+            agrees(declared)
+            if stops:
+                assert '"v" changed' in str(refusal(server.connect(), f"REFRESH DATASET {name}_stops"))
+
 done()

@@ -162,6 +162,9 @@ struct LoadPlanner {
                 after: SourceColumns(table.columns, origins: table.columnOrigins(of: table.columns)))
             if let reason = migration.rearrangement { throw .migrated(spec, reason) }
         }
+        if spec.onSchemaChange == .follow, let name = SchemaChange.retyped(dataset: served, source: table.columns) {
+            throw .migrated(spec, "column \"\(name)\" has another type")
+        }
         // All shards must have the same columns, whichever earlier schemas each has seen.
         guard case .compatible(let columns, _, let widened) = change else {
             return (spec.isShard ? table.columns : served, isRetyped)

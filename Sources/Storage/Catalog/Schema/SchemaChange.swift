@@ -20,6 +20,10 @@ public enum SchemaChange: Sendable, Hashable {
             guard let found = byName.removeValue(forKey: column.foldedName) else {
                 return .incompatible(reason: "column \"\(column.name)\" is gone from the source")
             }
+            // char(n) pads its values, and ignores trailing blanks. The records of early releases declare nothing.
+            if let was = column.declared, was != found.declared, [was.oid, found.declared?.oid].contains(1042) {
+                return .incompatible(reason: "column \"\(column.name)\" changed from or to char(n)")
+            }
             if found.type == column.type || canHold(found.type, in: column.type) {
                 columns.append(column)
             } else if canHold(column.type, in: found.type, mayGrow: true) {
@@ -34,6 +38,11 @@ public enum SchemaChange: Sendable, Hashable {
         return .compatible(columns: columns + added, added: added.map(\.name), widened: widened)
     }
 
+    /// The first column that has another type at the source, although the one that is served still holds its values.
+    package static func retyped(dataset old: [ColumnDefinition], source new: [ColumnDefinition]) -> String? {
+        zip(old, new).first { $0.name == $1.name && $0 != $1 && between(dataset: [$0], source: [$1]) == .none }?.0.name
+    }
+
     /// Whether every value of `narrow` is a value of `wide`, spelled the same. With `mayGrow`, a structure of `wide` may have
     /// fields more, in any order.
     static func canHold(_ narrow: DataType, in wide: DataType, mayGrow: Bool = false) -> Bool {
@@ -41,7 +50,8 @@ public enum SchemaChange: Sendable, Hashable {
         switch (narrow, wide) {
         case (.decimal(let width, let scale), .decimal(let wider, let sameScale)):
             return scale == sameScale && wider >= width
-        case (.real, .double): return true
+        // As a double, 0.1 is spelled with more digits. That is right only where the source has made it one.
+        case (.real, .double): return mayGrow
         case (.structure(let old), .structure(let new)) where mayGrow:
             return old.allSatisfy { field in new.contains { $0.name == field.name && holds(field.type, $0.type) } }
         case (.structure(let old), .structure(let new)):
