@@ -7,7 +7,7 @@ import signal
 import subprocess
 import tempfile
 
-from lakes import psycopg
+from lakes import psycopg, root
 from ports import free_port
 from waiting import until_done as eventually
 
@@ -41,9 +41,10 @@ def locale_folder(name, installed):
 
 
 @contextlib.contextmanager
-def postgres(*settings, variables=None):
+def postgres(*settings, variables=None, version=15):
     """Gives a connection in UTC, and the options of a catalog for the server. Settings are NAME=VALUE."""
-    programs, port = "/usr/lib/postgresql/15/bin", free_port()
+    programs = "/usr/lib/postgresql/15/bin" if version == 15 else f"{root}/.deps/postgresql-{version}/bin"
+    port = free_port()
     with tempfile.TemporaryDirectory() as folder:
         user = []
         if os.getuid() == 0:

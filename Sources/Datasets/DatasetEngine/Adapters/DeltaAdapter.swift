@@ -186,7 +186,6 @@ struct DeltaAdapter: SourceAdapter {
         table.ranges = DeltaRanges(columns: table.columns, schema: schema).ranges(live)
         let stored: [ColumnDefinition] = table.columns.filter { !schema.isPartition($0.name) }
         table.columnsReadByName = Set(stored.filter { schema.stored($0.name) == $0.name }.map(\.foldedName))
-        table.roundedColumns = Set(stored.filter { DeltaStatistics.mayRound($0.type) }.map(\.foldedName))
         let partitions = DeltaPartitions(folder: poll.location, columns: table.columns, schema: schema, files: live)
         if !partitions.isEmpty {
             table.partitions = try partitions.counted(connection)

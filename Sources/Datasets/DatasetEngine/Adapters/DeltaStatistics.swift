@@ -43,11 +43,6 @@ struct DeltaStatistics {
         return parts
     }
 
-    /// deltalake passes decimals through a double, which keeps 15 digits.
-    static func mayRound(_ type: DataType) -> Bool {
-        if case .decimal(let width, _) = type.base { width > 15 } else { false }
-    }
-
     private static func bound(_ value: JSON, _ type: DataType) -> ColumnBound? {
         switch (value, type.base) {
         case (.string(let text), _): return ColumnBound(text, type)

@@ -74,15 +74,6 @@ struct IcebergSnapshot {
         if let column = use.timeColumn { try fillBounds(&table.files, column, statistics) }
         // Bounds that cannot be read leave a column without: its rows are counted all the same.
         table.ranges = (try? ranges(table.columns, recorded, statistics)) ?? [:]
-        // Bounds that are cut to milliseconds decide wrongly only within a fraction of a second.
-        if use.spec?.selection.filter?.contains(#/:\d\d\.\d/#) == true {
-            table.roundedColumns = Set(table.columns.filter { TimeKind($0.type) != nil }.map(\.foldedName))
-        }
-        // Bounds leave NaN out, which is greater than any number here.
-        if use.spec?.selection.filter != nil {
-            let floats: [ColumnDefinition] = table.columns.filter { $0.type.base == .real || $0.type.base == .double }
-            table.roundedColumns.formUnion(floats.map(\.foldedName))
-        }
         return table
     }
 

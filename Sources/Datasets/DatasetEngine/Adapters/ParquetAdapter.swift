@@ -190,7 +190,7 @@ private struct ParquetReader: Sendable {
         let scan: String = "read_parquet(\(SQLText.files(try footers.readable(paths))), \(options))"
         let names: [String] = columns.filter { contradicted.contains($0.foldedName) }.map { sqlIdentifier($0.name) }
         guard !names.isEmpty else { return scan }
-        // The result of `least` has no statistics.
-        return "(SELECT * REPLACE (\(names.map { "least(\($0)) AS \($0)" }.joined(separator: ", "))) FROM \(scan))"
+        return
+            "(SELECT * REPLACE (\(names.map { "\(SQLText.withoutPushdown($0)) AS \($0)" }.joined(separator: ", "))) FROM \(scan))"
     }
 }

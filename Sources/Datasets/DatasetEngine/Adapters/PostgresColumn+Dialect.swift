@@ -13,6 +13,7 @@ extension PostgresColumn {
         var isBuiltIn: Bool = false
         /// The scanner takes its values apart, and drops a geometry's SRID.
         var isGeometric: Bool = false
+        var isComposite: Bool = false
     }
 
     /// Of an array, the type of its elements. nil where the scanner's is right.
@@ -43,10 +44,15 @@ extension PostgresColumn {
         return "CASE WHEN set_config('DateStyle', 'ISO', true) <> '' THEN \(column)::text END AS \(column)"
     }
 
+    /// `kept` within the lists of what the scanner gives as `scanned`.
+    func shape(of kept: DataType, scanned: DataType) -> DataType {
+        // It gives a shape as a list, and a domain of an array as one text.
+        !element.isGeometric && !isDomain ? scanned.withElements(kept) : isArray ? .list(kept) : kept
+    }
+
     /// The cast to `kept` of what the scanner gives as `scanned`.
     func cast(to kept: DataType, from scanned: DataType) -> String {
-        let shape: DataType = !element.isGeometric ? scanned : isArray ? .list(kept) : kept
-        return "CAST(\(sqlIdentifier(name)) AS \(shape.withElements(kept)))"
+        "CAST(\(sqlIdentifier(name)) AS \(shape(of: kept, scanned: scanned)))"
     }
 
     /// A warning, if the dataset has as text what is none at the source.
@@ -61,6 +67,13 @@ extension PostgresColumn {
     var declared: ColumnDefinition.Declared? {
         let name = isArray ? nil : ["character varying": "varchar", "character": "bpchar"][type]
         return name.flatMap { PostgresType[$0] }.map { ColumnDefinition.Declared(oid: $0.oid, modifier: modifier) }
+    }
+}
+
+extension SourceUse {
+    /// Whether the column gets its `keptType`.
+    func keepsType(of column: PostgresColumn) -> Bool {
+        dialect == .postgres && column.keptType != nil && mayRead(column.name)
     }
 }
 

@@ -19,6 +19,8 @@ struct MySQLColumn {
 
     var isFlag: Bool { fullType.hasPrefix("tinyint(1)") && !fullType.contains("unsigned") }
     var isWide: Bool { type == "decimal" && precision > 38 }
+    /// The scanner gives a number or a text for it, but the server compares it otherwise: 5 is the year 2005 there.
+    var hasOwnComparisons: Bool { ["year", "time", "json", "enum", "set", "uuid", "inet4", "inet6"].contains(type) }
 }
 
 extension ServerAdapter {
@@ -110,6 +112,9 @@ extension ServerAdapter {
             if column.isWide, unfit.contains(column.name) {
                 throw Self.unfit(
                     column.name, "has numbers that would lose digits", hint: "Load a view that casts it, to decimal(38, 6) for instance.")
+            }
+            if column.hasOwnComparisons {
+                expressions.append((column.name, SQLText.withoutPushdown(sqlIdentifier(column.name))))
             }
             guard column.isFlag, known == nil || known == .boolean else { continue }
             guard unfit.contains(column.name) else {

@@ -1,10 +1,10 @@
 // How PostgreSQL's tables are marked, and what becomes of their types.
 //
 // The scanner reads most types as they are. It does not for these:
-//   numeric without a precision, or of more than 38 digits   DOUBLE where that keeps every digit, else numeric(38, the largest scale)
-//   NaN in other numerics                                    refused: the scanner reads 0
-//   domains                                                  the type below them, where the scanner reads text
-//   inet                                                     without the /32 that only a cast to text adds
+//   numeric that no DECIMAL matches   DOUBLE where that keeps every digit, else numeric(38, the largest scale)
+//   domains                           the type below them, where the scanner reads text
+//   inet                              without the /32 that only a cast to text adds
+// Values that it would change are refused: see PostgresValueCheck.
 // A dataset in PostgreSQL's dialect keeps more: see PostgresColumn+Dialect.
 internal import Base
 internal import Catalog
@@ -17,8 +17,6 @@ struct PostgresColumn {
     let type: String
     let isArray: Bool
     let isDomain: Bool
-    let precision: Int64?
-    let scale: Int64?
     let modifier: Int32
     /// By the catalog's user.
     var isReadable: Bool = true
@@ -28,8 +26,11 @@ struct PostgresColumn {
     /// Whether its dataset has the option `keep_types`.
     var keepsTypes: Bool = false
 
-    /// numeric that a decimal of 38 digits may not hold.
-    var isLoose: Bool { type == "numeric" && (precision.map { $0 > 38 } ?? true) }
+    /// Of a numeric: the same type as in a mirror.
+    private var numericType: DataType { ImportedTypes.stored(oid: element.oid, modifier: Int(modifier)) }
+
+    /// numeric without a precision, of more than 38 digits, or with a scale that is negative or beyond its precision.
+    var isLoose: Bool { type == "numeric" && numericType == .numeric }
 
     /// What DuckDB has for the type below a domain; nil where text is right.
     var base: DataType? {
@@ -45,19 +46,42 @@ struct PostgresColumn {
             case "timestamp without time zone": .timestamp
             case "timestamp with time zone": .timestampTZ
             case "uuid": .uuid
-            case "numeric": isLoose ? .double : .decimal(width: UInt8(precision ?? 38), scale: UInt8(clamping: scale ?? 0))
+            case "numeric": isLoose ? .double : numericType
             default: nil
             }
         return isArray ? type.map { .list($0) } : type
     }
+
+    /// The type that a domain's text is cast to. A dataset keeps the type that it has.
+    func unwrappedType(served: DataType?) -> DataType? { isDomain && (served == nil || served == base) ? base : nil }
+
+    /// The type that its values must fit. A domain comes as text or as its base type, depending on the other columns.
+    func checkedType(_ scanned: DataType) -> DataType {
+        isDomain ? base ?? ImportedTypes.stored(oid: element.oid, arrays: isArray ? 1 : 0) : readType(scanned)
+    }
+
+    /// Whether the server must make the DOUBLE of a loose numeric. A query gives the scanner a domain's base type.
+    func isMisread(as scanned: DataType, served: DataType?, isLong: Bool) -> Bool {
+        guard isDomain else { return isLong || readType(scanned) != scanned }
+        return isLoose && unwrappedType(served: served) != nil && (isLong || modifier >= 0)
+    }
+
+    var itemAsDouble: String { "\(sqlIdentifier(name))::float8\(isArray ? "[]" : "") AS \(sqlIdentifier(name))" }
+
+    /// The scanner takes any precision and scale for a DECIMAL's, also those that none can have.
+    func readType(_ scanned: DataType) -> DataType {
+        if isLoose, case .decimal = scanned.listDimensions.element { scanned.withElements(.double) } else { scanned }
+    }
 }
 
-/// What one scan at the server says of a numeric column's values.
+/// What one scan at the server says of a loose numeric column's values.
 private struct NumberFacts {
     /// NaN, infinite, or larger than 38 digits hold.
     var isUnfit = false
     /// DOUBLE would change some.
     var losesDigits = false
+    /// The scanner's own conversion to DOUBLE might round some wrongly.
+    var isLong: Bool = false
     var scale: Int64 = 0
     var digits: Int64 = 0
 }
@@ -131,25 +155,32 @@ extension ServerAdapter {
         let columns: [PostgresColumn] = Self.keepGranted(described, of: &table, use)
         table.identity = columns.first?.origin.table ?? ""
         for column in columns { table.columnNumbers[ColumnDefinition.folded(column.name)] = column.origin.number }
-        let keeps = { (column: PostgresColumn) in use.dialect == .postgres && column.keptType != nil }
+        let read: [PostgresColumn] = columns.filter { use.mayRead($0.name) }
         let isDelegated = try use.delegates ? canDelegate(columns, table, connection) : false
+        let hasISODates: Bool = try columns.contains(where: \.isRangeOfTimes) ? writesISODates(connection) : true
+        let isQueried: Bool =
+            columns.count < described.count
+            || read.contains { use.keepsType(of: $0) && $0.itemAtServer(hasISODates: hasISODates) != nil }
+        let plain: [PostgresColumn] = read.filter { !use.keepsType(of: $0) }
+        var (numbers, stated): ([String: NumberFacts], Stated) = ([:], [:])
         // A delegated query needs no scan of the table, unless a column's type depends on its values.
-        let isScanned = !isDelegated || columns.contains { $0.isLoose && !keeps($0) }
-        let (numbers, stated) =
-            try isScanned ? postgresFacts(columns.filter { !keeps($0) }, schema, name, &table, connection) : ([:], [:])
+        if !isDelegated || plain.contains(where: \.isLoose) {
+            let check = try valueCheck(of: columns, scanned: table.columns, isQueried: isQueried, use, connection)
+            (numbers, stated) = try postgresFacts(plain, check, schema, name, &table, connection)
+        }
         let served = Dictionary(use.columns.map { ($0.foldedName, $0.type) }, uniquingKeysWith: { first, _ in first })
         var casts: [String: String] = [:]
         var expressions: [(column: String, sql: String)] = []
-        let hasISODates: Bool = try columns.contains(where: \.isRangeOfTimes) ? writesISODates(connection) : true
-        for column in columns {
+        for (column, scanned) in zip(columns, table.columns.map(\.type)) {
             let known = served[ColumnDefinition.folded(column.name)]
-            if keeps(column), let type = column.keptType {
+            if use.keepsType(of: column), let type = column.keptType {
                 casts[column.name] = column.itemAtServer(hasISODates: hasISODates)
-                let scanned = table.columns.first { $0.name == column.name }?.type ?? type
                 expressions.append((column.name, column.cast(to: type, from: scanned)))
             } else if let facts = numbers[column.name], let scale = try Self.scale(column, facts, known) {
                 casts[column.name] = "\(sqlIdentifier(column.name))::numeric(38, \(scale)) AS \(sqlIdentifier(column.name))"
-            } else if let sql = Self.expression(column, known) {
+            } else if column.isMisread(as: scanned, served: known, isLong: numbers[column.name]?.isLong == true) {
+                casts[column.name] = column.itemAsDouble
+            } else if let sql = Self.expression(column, known, scanned: scanned) {
                 expressions.append((column.name, sql))
             }
         }
@@ -171,8 +202,14 @@ extension ServerAdapter {
         for (place, column) in zip(table.columns.indices, columns) where use.dialect == .postgres {
             table.columns[place].declared = column.declared
         }
-        table.fileNotes += zip(columns, table.columns).compactMap { $0.note(servedAs: $1.type) }
+        table.fileNotes += zip(columns, table.columns).compactMap {
+            use.mayRead($0.name) ? $0.note(servedAs: $1.type) : nil
+        }
         if isDelegated { table.remote = try postgresRemote(schema, name, columns, table.columns, connection) }
+        Self.note(stated, in: &table)
+    }
+
+    private static func note(_ stated: Stated, in table: inout SourceTable) {
         for column in table.columns where ColumnBound.isStated(for: column.type) {
             guard let found = stated[column.name], let rows = table.rowsTotal else { continue }
             let bound = { (text: String?) in text.flatMap { ColumnBound($0, column.type) } }
@@ -208,7 +245,7 @@ extension ServerAdapter {
     {
         var expressions: [(column: String, sql: String)] = []
         for (old, new) in zip(table.columns, try SourceAdapters.columns(of: table.relation, connection)) where old.type != new.type {
-            if known.contains(old.name) { continue }
+            if known.contains(old.name) || !use.mayRead(old.name) { continue }
             switch (old.type, new.type) {
             case (.enumeration, .varchar): expressions.append((old.name, "CAST(\(sqlIdentifier(old.name)) AS \(old.type))"))
             case (.other("GEOMETRY"), .varchar):
@@ -239,21 +276,21 @@ extension ServerAdapter {
                 c.is_readable
               FROM c JOIN pg_type t ON t.oid = c.type AND (t.typtype = 'd' OR (t.typcategory = 'A' AND t.typelem <> 0)))
             SELECT DISTINCT ON (num) name::text AS name, format_type(type, NULL) AS type, is_array, depth > is_array::int AS is_domain,
-              information_schema._pg_numeric_precision(type, mod)::bigint AS p, information_schema._pg_numeric_scale(type, mod)::bigint AS s,
               mod::bigint AS modifier, is_readable, rel::text AS relation, num::text AS number,
               t.oid::bigint AS type_oid, typname::text AS type_name, t.oid < 16384 OR typtype = 'b' AS is_built_in,
-              typcategory = 'G' OR typtype = 'b' AND typname = 'geometry' AS is_geometric
+              typcategory = 'G' OR typtype = 'b' AND typname = 'geometry' AS is_geometric, typtype = 'c' AS is_composite
             FROM c JOIN pg_type t ON t.oid = c.type ORDER BY num, depth DESC
             """, connection)
         return rows.compactMap { row -> PostgresColumn? in
             guard let name = row[0].text, let type = row[1].text else { return nil }
             return PostgresColumn(
                 name: name, type: type, isArray: row[2] == .boolean(true), isDomain: row[3] == .boolean(true),
-                precision: row[4].int64, scale: row[5].int64, modifier: Int32(clamping: row[6].int64 ?? -1),
-                isReadable: row[7] == .boolean(true), origin: (row[8].text ?? "", row[9].text ?? ""),
+                modifier: Int32(clamping: row[4].int64 ?? -1),
+                isReadable: row[5] == .boolean(true), origin: (row[6].text ?? "", row[7].text ?? ""),
                 element: PostgresColumn.Element(
-                    oid: UInt32(clamping: row[10].int64 ?? 0), name: row[11].text ?? "",
-                    isBuiltIn: row[12] == .boolean(true), isGeometric: row[13] == .boolean(true)),
+                    oid: UInt32(clamping: row[8].int64 ?? 0), name: row[9].text ?? "",
+                    isBuiltIn: row[10] == .boolean(true), isGeometric: row[11] == .boolean(true),
+                    isComposite: row[12] == .boolean(true)),
                 keepsTypes: use.spec?.postgres.keepsTypes == true)
         }
     }
@@ -262,11 +299,12 @@ extension ServerAdapter {
 
     /// One scan at the server, in the transaction that the load reads in: rows, and of each column its values and bounds.
     private func postgresFacts(
-        _ columns: [PostgresColumn], _ schema: String, _ name: String, _ table: inout SourceTable, _ connection: Connection
+        _ columns: [PostgresColumn], _ check: PostgresValueCheck, _ schema: String, _ name: String,
+        _ table: inout SourceTable, _ connection: Connection
     ) throws(LeibrixError) -> (numbers: [String: NumberFacts], stated: Stated) {
-        let numeric = columns.filter { $0.type == "numeric" }
+        let numeric = columns.filter(\.isLoose)
         let ranged = columns.filter { !$0.isArray && $0.base.map { ColumnBound.isStated(for: $0) } == true }.prefix(DatasetLimits.statedColumnsMax)
-        var cells = ["count(*)"] + numeric.flatMap { Self.numberCells($0, sqlIdentifier($0.name)) }
+        var cells = ["count(*)", check.aggregate] + numeric.flatMap { Self.numberCells($0, sqlIdentifier($0.name)) }
         for column in ranged {
             let place = sqlIdentifier(column.name)
             let (low, high) = column.type == "boolean" ? ("bool_and", "bool_or") : ("min", "max")
@@ -275,8 +313,12 @@ extension ServerAdapter {
         let names = cells.enumerated().map { "\($1) AS c\($0)" }
         var row = try remote("SELECT \(names.joined(separator: ", ")) FROM \(SQLText.names([schema, name]))", connection).first?[...] ?? []
         table.rowsTotal = row.popFirst()?.int64
+        try check.requireFit(row.popFirst())
         var numbers: [String: NumberFacts] = [:]
-        for column in numeric { numbers[column.name] = Self.facts(Array(row.prefix(4))); row = row.dropFirst(4) }
+        for column in numeric {
+            numbers[column.name] = Self.facts(Array(row.prefix(5)))
+            row = row.dropFirst(5)
+        }
         var stated: Stated = [:]
         for column in ranged {
             let found = Array(row.prefix(3))
@@ -286,31 +328,30 @@ extension ServerAdapter {
         return (numbers, stated)
     }
 
-    /// Four expressions: is one unfit, would DOUBLE change one, the largest scale, the most digits before the point. NaN is larger than
-    /// all numbers.
+    /// The expressions of `NumberFacts`, in its order. NaN is larger than all numbers.
     private static func numberCells(_ column: PostgresColumn, _ place: String) -> [String] {
-        let bound = column.isLoose ? "1e37" : "1e\((column.precision ?? 38) - (column.scale ?? 0))"
         func any(_ test: (String) -> String) -> String {
             column.isArray ? "bool_or(EXISTS (SELECT 1 FROM unnest(\(place)) e WHERE \(test("e"))))" : "bool_or(\(test(place)))"
         }
-        let isUnfit = any { "abs(\($0)) > \(bound)" }
-        guard column.isLoose else { return [isUnfit, "NULL::boolean", "NULL::bigint", "NULL::bigint"] }
-        let changes = any { "CASE WHEN abs(\($0)) <= 1e37 THEN \($0)::float8::numeric <> \($0) END" }
-        guard !column.isArray else { return [isUnfit, changes, "NULL::bigint", "NULL::bigint"] }
-        return [isUnfit, changes, "max(scale(\(place)))::bigint", "max(length(trunc(abs(\(place)))::text))::bigint"]
+        let tests: [String] = [
+            any { "abs(\($0)) > 1e37" }, any(PostgresValueCheck.losesDigits), any(PostgresValueCheck.isLong),
+        ]
+        guard !column.isArray else { return tests + ["NULL::bigint", "NULL::bigint"] }
+        return tests + ["max(scale(\(place)))::bigint", "max(length(trunc(abs(\(place)))::text))::bigint"]
     }
 
     private static func facts(_ cells: [Value]) -> NumberFacts {
-        guard cells.count == 4 else { return NumberFacts() }
+        guard cells.count == 5 else { return NumberFacts() }
         return NumberFacts(
-            isUnfit: cells[0] == .boolean(true), losesDigits: cells[1] == .boolean(true), scale: cells[2].int64 ?? 0, digits: cells[3].int64 ?? 0)
+            isUnfit: cells[0] == .boolean(true), losesDigits: cells[1] == .boolean(true),
+            isLong: cells[2] == .boolean(true),
+            scale: cells[3].int64 ?? 0, digits: cells[4].int64 ?? 0)
     }
 
     /// The scale to read a numeric with; nil when what the scanner makes of it is right. Throws `notSupported` naming the column.
     private static func scale(_ column: PostgresColumn, _ facts: NumberFacts, _ served: DataType?) throws(LeibrixError) -> Int64? {
         let hint = "Load a view that casts it, to numeric(38, 6) for instance, or turns such numbers into NULL."
         guard !facts.isUnfit else { throw unfit(column.name, "has numbers that are not finite, or too large", hint: hint) }
-        guard column.isLoose else { return nil }
         if case .decimal(38, let scale)? = served {
             guard facts.scale <= Int64(scale), facts.digits <= 38 - Int64(scale) else {
                 throw unfit(column.name, "has numbers that DECIMAL(38,\(scale)) does not hold", hint: "Create the dataset anew, or load a view that casts it.")
@@ -325,8 +366,8 @@ extension ServerAdapter {
         return facts.scale
     }
 
-    /// What stands in a column's place; nil for the column itself. A dataset keeps the type that it has.
-    private static func expression(_ column: PostgresColumn, _ served: DataType?) -> String? {
+    /// What stands in a column's place; nil for the column itself.
+    private static func expression(_ column: PostgresColumn, _ served: DataType?, scanned: DataType) -> String? {
         let name = sqlIdentifier(column.name)
         if column.type == "inet" {
             func bare(_ text: String) -> String {
@@ -334,21 +375,12 @@ extension ServerAdapter {
             }
             return column.isArray ? "list_transform(\(name), lambda x: \(bare("x")))" : bare(name)
         }
-        guard column.isDomain, let base = column.base, served == nil || served == base else { return nil }
-        return "CAST(\(name) AS \(base))"
-    }
-
-    /// An array with other dimensions than its column declares ends a load with a message that has no place.
-    func postgresPlace(of error: LeibrixError, _ table: [String], _ connection: Connection) throws(LeibrixError) -> LeibrixError {
-        try? connection.execute("ROLLBACK")
-        let (schema, name) = parts(table)
-        for column in try SourceAdapters.columns(of: SQLText.names([attached, schema, name]), connection) {
-            var (type, declared) = (column.type, 0)
-            while case .list(let element) = type { (type, declared) = (element, declared + 1) }
-            let sql = "SELECT 1 AS found FROM \(SQLText.names([schema, name])) WHERE array_ndims(\(spelled(column.name))) <> \(declared) LIMIT 1"
-            guard declared > 0, try !remote(sql, connection).isEmpty else { continue }
-            return Self.unfit(column.name, "of \(schema).\(name) has arrays of other dimensions than it declares", hint: "Load a view that casts it to text.")
+        if let base = column.unwrappedType(served: served) {
+            // DuckDB's cast wants the era behind the date.
+            let text: String = #"regexp_replace(\#(name)::VARCHAR, '^(\S+)(.*) BC$', '\1 (BC)\2')"#
+            return "CAST(\(base == .timestampTZ ? text : name) AS \(base))"
         }
-        return error
+        let isText: Bool = ["text", "character varying", "character"].contains(column.type)
+        return scanned == .varchar && !isText ? SQLText.withoutPushdown(name) : nil
     }
 }

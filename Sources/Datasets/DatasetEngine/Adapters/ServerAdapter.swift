@@ -131,9 +131,6 @@ struct ServerAdapter: SourceAdapter {
     }
 
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {
-        if dialect == .postgres, error.shows(.arrayDimensions) {
-            return (try? postgresPlace(of: error, table, connection)) ?? error
-        }
         if dialect == .postgres, let refusal = error.refusalByPostgres { return refusal }
         guard dialect == .mysql, error.shows(.dateOutOfRange) else { return error }
         return (try? mysqlPlace(of: error, table, connection)) ?? error

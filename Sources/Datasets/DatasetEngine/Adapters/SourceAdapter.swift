@@ -101,6 +101,8 @@ struct SourceUse: Sendable {
     var filterColumns: [ColumnDefinition] = []
     var createdMS: Int64 = 0
 
+    func mayRead(_ column: String) -> Bool { spec?.mayRead(column) != false }
+
     init(timeColumn: String?, columns: [ColumnDefinition] = []) {
         self.timeColumn = timeColumn
         self.columns = columns
@@ -233,8 +235,6 @@ struct SourceTable: Sendable {
     var mappedNames: [String: String] = [:]
     /// Folded names of the columns that files may have had before the table did.
     var columnsReadByName: Set<String> = []
-    /// Folded names of the columns whose stated bounds may be rounded, so that a scan must not skip files by them.
-    var roundedColumns: Set<String> = []
     /// Where there is no `rowsTotal`: throws unless these files have the rows that the metadata states.
     var checkRowCounts: (@Sendable ([SourceFile]) throws(LeibrixError) -> Void)?
 }

@@ -92,15 +92,10 @@ final class JDBCAdapter: SourceAdapter {
     /// The columns that the dataset lists, and those that its other options may name.
     private static func needed(_ columns: [JDBCColumn], by spec: DatasetSpec?) -> [JDBCColumn] {
         guard let spec, !spec.selection.columns.isEmpty else { return columns }
-        let keys: [String?] = [spec.timeColumn, spec.sharding?.column]
-        let names = spec.selection.columns + spec.dimensions.map(\.column) + keys.compactMap { $0 }
-        let (folded, filter) = (Set(names.map(ColumnDefinition.folded)), spec.selection.filter?.lowercased() ?? "")
-        let found = columns.filter {
-            folded.contains(ColumnDefinition.folded($0.name))
-                || filter.contains(sqlIdentifier($0.name.lowercased()).dropFirst().dropLast())
-        }
+        let found = columns.filter { spec.mayRead($0.name) }
         // The error for an unknown name lists all columns.
-        return folded.isSubset(of: found.map { ColumnDefinition.folded($0.name) }) ? found : columns
+        let known: Set<String> = Set(found.map { ColumnDefinition.folded($0.name) })
+        return spec.namedColumns.isSubset(of: known) ? found : columns
     }
 
     func fetched(_ table: SourceTable, _ path: [String], _ poll: SourcePoll, _ connection: Connection)

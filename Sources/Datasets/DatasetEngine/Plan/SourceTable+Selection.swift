@@ -13,7 +13,16 @@ extension SourceTable {
                 hint: "List the other columns: CREATE DATASET name (column, …) FROM \(spec.sourceName).")
         }
         let listed = try spec.selection.columns.map { name throws(LeibrixError) in try EpochKeys.column(name, columns) }
-        return (listed.isEmpty ? columns : listed).map { column in
+        let selected: [ColumnDefinition] = listed.isEmpty ? columns : listed
+        if let column = selected.first(where: { !$0.type.isWellFormed }) {
+            throw LeibrixError(
+                .notSupported,
+                "column \"\(column.name)\" of \(spec.sourceName) has the type \(column.type), which is invalid",
+                hint:
+                    "A DECIMAL has 1 to 38 digits, and no more behind its point. Cast it at the source, or leave it out."
+            )
+        }
+        return selected.map { column in
             column.storedForm.map { ColumnDefinition(column.name, $0.type) } ?? column
         }
     }
@@ -36,18 +45,46 @@ extension SourceTable {
 
     /// The table as a dataset reads it: nothing is checked against, or skipped by, bounds that may be false.
     func withTrustedStatistics(for spec: DatasetSpec) -> SourceTable {
-        var table: SourceTable = spec.trustsStatistics ? self : withoutTimeBounds
-        if !spec.trustsStatistics { (table.ranges, table.prunedColumn) = ([:], nil) }
-        // The result of `least` has no statistics, and no reader skips files or row groups by a condition on it.
-        let hidden: [(column: String, sql: String)] = columns.filter {
-            (!spec.trustsStatistics || roundedColumns.contains($0.foldedName)) && $0.storedForm == nil
-        }.map { ($0.name, "least(\(sqlIdentifier($0.name)))") }
+        guard !spec.trustsStatistics else { return self }
+        var table: SourceTable = withoutTimeBounds
+        (table.ranges, table.prunedColumn) = ([:], nil)
+        let hidden: [(column: String, sql: String)] = columns.filter { $0.storedForm == nil }.map {
+            ($0.name, SQLText.withoutPushdown(sqlIdentifier($0.name)))
+        }
         guard !hidden.isEmpty else { return table }
         table.relation = ServerAdapter.replacing(hidden, in: relation)
         if let part {
             table.part = { (files) throws(LeibrixError) in ServerAdapter.replacing(hidden, in: try part(files)) }
         }
         return table
+    }
+}
+
+extension DatasetSpec {
+    /// The folded names of its column list, and of the columns that its options name.
+    var namedColumns: Set<String> {
+        let keys: [String?] = [timeColumn, sharding?.column]
+        return Set((selection.columns + dimensions.map(\.column) + keys.compactMap { $0 }).map(ColumnDefinition.folded))
+    }
+
+    /// False only for a column of the source that the dataset neither loads nor chooses rows by.
+    func mayRead(_ column: String) -> Bool {
+        selection.columns.isEmpty || namedColumns.contains(ColumnDefinition.folded(column))
+            || selection.filter?.lowercased().contains(sqlIdentifier(column.lowercased()).dropFirst().dropLast())
+                == true
+    }
+}
+
+extension DataType {
+    /// DuckDB's readers pass on a source's precision and scale unchecked, and no column can be made of a wrong pair.
+    fileprivate var isWellFormed: Bool {
+        switch base {
+        case .decimal(let width, let scale): (1...38).contains(width) && scale <= width
+        case .list(let element), .array(let element, _): element.isWellFormed
+        case .map(let key, let value): key.isWellFormed && value.isWellFormed
+        case .structure(let fields), .union(let fields): fields.allSatisfy(\.type.isWellFormed)
+        default: true
+        }
     }
 }
 

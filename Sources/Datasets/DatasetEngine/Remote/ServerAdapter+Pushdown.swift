@@ -13,6 +13,7 @@ extension ServerAdapter {
         let areKnown = zip(columns, table.columns).allSatisfy { column, scanned in
             switch scanned.type {
             case .structure, .list(.list), .list(.structure): false
+            case _ where column.element.isGeometric: false
             default: column.type != "inet" && column.mirroredType == nil
             }
         }
@@ -50,7 +51,8 @@ extension ServerAdapter {
                 let isNumeric = ["HUGEINT", "DECIMAL", "open_numeric"].contains(where: type.hasPrefix)
                 return isNumeric ? "c\(place)::text\(type.hasSuffix("[]") ? "[]" : "") AS c\(place)" : "c\(place)"
             }
-            return reading(asked, of: sql, as: types, by: "postgres_query")
+            // After such a failure the table is scanned, which names the column.
+            return reading(asked, of: PostgresValueCheck.guarding(sql, types: types), as: types, by: "postgres_query")
         }
     }
 

@@ -4,6 +4,8 @@ internal import DuckDBKit
 
 /// Pieces of the SQL that the engine writes.
 enum SQLText {
+    /// The same value, on which no condition reaches the source's reader.
+    static func withoutPushdown(_ cell: String) -> String { "least(\(cell))" }
 
     static func names(_ parts: [String]) -> String { parts.map(sqlIdentifier).joined(separator: ".") }
 

@@ -8,6 +8,7 @@
 #include "index_keys.hpp"
 #include "many_joins.hpp"
 #include "open_parameters.hpp"
+#include "rule_watcher.hpp"
 
 #include "duckdb/main/client_config.hpp"
 #include "duckdb/main/client_context_state.hpp"
@@ -246,6 +247,7 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 	} else {
 		AttachIndexKeys(input.context, *plan);
 		auto skipped = input.context.registered_state->Get<SkippedRules>(SkippedRules::KEY);
+		auto watcher = input.context.registered_state->Get<RuleWatcher>(RuleWatcher::KEY);
 		OpenParameters parameters(*plan);
 		for (auto &step : Steps()) {
 			// Before a document's cast moves into a projection of its own.
@@ -259,6 +261,9 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 			// Once more, now that conditions have become joins and have moved into views.
 			if (step.type == Type::CTE_FILTER_PUSHER) {
 				AttachIndexKeys(input.context, *plan);
+			}
+			if (watcher) {
+				watcher->BeforeRule(step.type, *plan);
 			}
 			if (!skipped || !skipped->rules.count(step.type)) {
 				step.Run(run);

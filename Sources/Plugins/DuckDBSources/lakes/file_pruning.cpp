@@ -1,5 +1,6 @@
 // DuckDB opens every file of a list to read its footer, which at an object store is a request for each. The loader has
 // those footers already. Each scan is pruned by its own filters, so a query may name a dataset with several ranges.
+#include "../scans/gate.hpp"
 #include "Plugins/AccelerationBasics/plan/expressions.hpp"
 #include "live_secrets.hpp"
 #include "manifest_errors.hpp"
@@ -81,7 +82,8 @@ void lbx_file_pruning_install(duckdb_connection connection) {
 		}
 	};
 	OptimizerExtension::Register(DBConfig::GetConfig(lbx::ContextOf(connection)), std::move(extension));
-	// Every instance that reads a lake comes through here once.
+	// Every instance that reads a source comes through here once.
+	lbx::scans::InstallGate(lbx::ContextOf(connection));
 	InstallFlatLists(lbx::ContextOf(connection));
 	ExtensionCallback::Register(DBConfig::GetConfig(lbx::ContextOf(connection)), make_shared_ptr<ManifestErrorGuard>());
 	SecretManager::Get(lbx::ContextOf(connection)).LoadSecretStorage(duckdb::make_uniq<LiveSecrets>());

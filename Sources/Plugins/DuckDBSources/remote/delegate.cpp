@@ -167,8 +167,10 @@ private:
 };
 
 static unique_ptr<FunctionData> BindTable(ClientContext &context, TableFunctionBindInput &input, vector<LogicalType> &types, vector<string> &names) {
-	// Parameters are constants by the time it is run.
-	input.binder->SetAlwaysRequireRebind();
+	// Parameters are constants by the time it is run. The optimizer's copy of a scan has no binder.
+	if (input.binder) {
+		input.binder->SetAlwaysRequireRebind();
+	}
 	auto table = make_uniq<Table>();
 	table->query = {input.inputs[0].ToString(), input.inputs[1].ToString(), input.inputs[2].ToString()};
 	for (auto &type : ListValue::GetChildren(input.inputs[3])) {

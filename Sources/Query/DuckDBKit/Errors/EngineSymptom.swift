@@ -13,8 +13,6 @@ package enum EngineSymptom: Hashable, Sendable {
     case mapWithoutValues
     case notParquet
     case unreadableEncoding
-    /// A PostgreSQL array with other dimensions than its column declares.
-    case arrayDimensions
     case dateOutOfRange
     /// A PostgreSQL server failed at a query's text, before it read a row.
     case queryRejected
@@ -32,7 +30,6 @@ package enum EngineSymptom: Hashable, Sendable {
         case .mapWithoutValues: ["MAP_KEY_VALUE"]
         case .notParquet: ["magic bytes", "too small"]
         case .unreadableEncoding: ["BYTE_STREAM_SPLIT", "codec"]
-        case .arrayDimensions: ["dimensions"]
         case .dateOutOfRange: ["Date out of range"]
         case .queryRejected: ["Failed to prepare query"]
         case .file(let path): [path]

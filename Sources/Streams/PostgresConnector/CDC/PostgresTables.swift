@@ -73,16 +73,8 @@ extension SourceTable.Column {
             if isMoney, case .decimal(_, let scale) = type {
                 return try ValueInput(zone: .utc).value(Money.decimalText(text, scale: Int(scale)), type)
             }
-            if case .list = type, text.hasPrefix("[") {
-                throw LeibrixError(.notSupported, "an array does not start at index 1")
-            }
-            if type == .interval, text.hasSuffix("infinity") {
-                throw LeibrixError(.notSupported, "an interval is infinite")
-            }
+            if let unfit = UnfitValue(text: text, as: type) { throw LeibrixError(.notSupported, unfit.reason) }
             let value = try ValueInput(zone: .utc).value(text, type)
-            if case .list(let items) = value, case .list? = items.first {
-                throw LeibrixError(.notSupported, "an array has more than one dimension")
-            }
             // The log may have rows from before the column was widened.
             return value.widened(to: type)
         } catch {

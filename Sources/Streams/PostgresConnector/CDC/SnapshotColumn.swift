@@ -1,6 +1,7 @@
 // One column of a snapshot, from the binary format of COPY into a batch's layout. Common types are read in their binary
 // form. All others are selected as their text, and converted as the log's values are (PostgresTables).
 internal import Base
+internal import Catalog
 internal import Columnar
 internal import Mirrors
 
@@ -109,7 +110,7 @@ final class SnapshotColumn {
         case .timestamp:
             let micros = Int64(truncatingIfNeeded: try unsafe bigEndian(field))
             if micros == .max || micros == .min { return try convert(micros > 0 ? "infinity" : "-infinity", at: row) }
-            guard micros < .max - Self.epochMicros else { throw unfit("a timestamp is out of range") }
+            guard micros < .max - Self.epochMicros else { throw unfit(UnfitValue.lateTimestamp.reason) }
             storeBits(UInt128(truncatingIfNeeded: micros + Self.epochMicros), at: row)
         case .decimal(let digits, let scale): try unsafe storeDecimal(field, digits: digits, scale: scale, at: row)
         case .bytes: unsafe storeBytes(field, at: row, heap: &heap)
