@@ -14,7 +14,7 @@ from pathlib import Path
 
 import duckdb
 
-from . import cluster, instructions, live, map_filters, narrow, narrow_desk, report, small, spellings, whole_cost
+from . import cluster, forms, instructions, live, map_filters, narrow, narrow_desk, report, small, spellings, whole_cost
 from .peers import ROOT
 from .runner import Options, PhaseResult, WorkloadRun
 from .workload import LIVE_TABLES, STORAGES, Phase, Workload
@@ -64,6 +64,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--live", action="store_true", help="page loads (10, or --loads) over rows that keep changing")
     add("--parameters", action="store_true", help="with --live or --narrow: send the literals that vary as parameters")
     add("--small", choices=small.FORMS, help="only a page of small statements (100 --loads), beside PostgreSQL")
+    add("--forms", action="store_true", help="with --small: 18 others, sent in four forms (60 --loads each)")
     add("--narrow", choices=small.FORMS, help="only 24 joins of one firm's rows (24 --loads), beside PostgreSQL")
     add("--key", choices=narrow_desk.KEYS, help="with --narrow: the type of the keys (default int)")
     add("--crowded", action="store_true", help="with --narrow: all other firms have ten times the rows")
@@ -85,6 +86,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--loads and --live need the storage datasets or tables")
     if arguments.parameters and not (arguments.live or arguments.narrow):
         parser.error("--parameters needs --live or --narrow")
+    if arguments.forms and not arguments.small:
+        parser.error("--forms needs --small")
     check_narrow(parser, arguments)
     if arguments.small and (arguments.workloads or arguments.live or arguments.storage or arguments.only.pattern):
         parser.error("--small takes no workload, --live, --storage or --only")
@@ -149,6 +152,9 @@ def page_loads(
     if arguments.spellings:
         yield "spellings", spellings.measure(options, arguments.scale, loads)
         return
+    if arguments.forms:
+        yield f"forms-{arguments.small}", forms.measure(options, arguments.small, arguments.scale, loads)
+        return
     if arguments.small:
         yield f"small-{arguments.small}", small.measure(options, arguments.small, arguments.scale, loads)
         return
@@ -202,6 +208,8 @@ def main() -> int:
         sys.exit("mart-numeric runs on tables only, and arcade and lettings on datasets only")
     if arguments.spellings and not arguments.loads:
         arguments.loads = spellings.DEFAULT_LOADS
+    if arguments.forms and not arguments.loads:
+        arguments.loads = forms.DEFAULT_LOADS
     if loads := arguments.loads or (small.DEFAULT_LOADS if arguments.small else arguments.live * live.DEFAULT_LOADS):
         settings["loads"] = str(loads)
         status = 0

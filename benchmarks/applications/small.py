@@ -13,7 +13,7 @@ import socket
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from statistics import fmean, geometric_mean
 from typing import Any
 
@@ -26,6 +26,7 @@ from .server import process_cpu_ms, serving
 from .workload import scaled
 
 FORMS = "datasets", "mirrors"
+TABLES = "listings", "looks", "sales"
 DEFAULT_LOADS, LEARNING_SHARE, SELLERS = 100, 0.4, 3000
 PEER, PROGRAMS = "PostgreSQL 15", "/usr/lib/postgresql/15/bin"
 OWN_SALES = "FROM sales s JOIN listings l ON l.id = listing WHERE s.seller = %(seller)s"
@@ -96,11 +97,11 @@ def postgres() -> Iterator[str]:
             control("stop", "-m", "immediate")
 
 
-def load(session: psycopg.Connection[Any], address: str, form: str) -> None:
+def load(session: psycopg.Connection[Any], address: str, form: str, tables: Sequence[str] = TABLES) -> None:
     session.execute("SET TimeZone = 'UTC'; SET statement_timeout = 0")
     session.execute(f"CREATE CATALOG shop WITH (type = 'postgres', uri = '{address}')")
     session.execute(f"IMPORT {form} FROM shop.public")
-    for table in ("listings", "looks", "sales") if form == "datasets" else ():
+    for table in tables if form == "datasets" else ():
         session.execute(f"REFRESH DATASET {table}")
 
 
@@ -113,6 +114,23 @@ def pages(source: psycopg.Connection[Any], loads: int) -> Iterator[dict[str, Any
     for seller, ids in draw.sample(sellers, loads):
         since = today - datetime.timedelta(days=draw.randint(30, 180))
         yield {"seller": seller, "ids": ids, "top": 10, "since": since} | {f"id{n}": own for n, own in enumerate(ids)}
+
+
+def timed_answers(
+    name: str, systems: Sequence[tuple[psycopg.Connection[Any], int]], sql: str, values: Mapping[str, Any]
+) -> tuple[list[float], bool]:
+    """The CPU time of each system's process, and whether their answers agree."""
+    times, answers = [], []
+    for connection, process_id in systems:
+        before = process_cpu_ms(process_id)
+        cursor = connection.execute(sql, values)
+        # A server still works for a moment after it has answered.
+        time.sleep(0.002)
+        times.append(process_cpu_ms(process_id) - before)
+        answers.append(Answer.of([], cursor.fetchall()))
+    if mismatch := difference(*answers):
+        print(f"  WRONG: {name}: {mismatch}")
+    return times, not mismatch
 
 
 def measure(options: Options, form: str, scale: float, loads: int) -> tuple[list[Figure], bool]:
@@ -134,17 +152,10 @@ def measure(options: Options, form: str, scale: float, loads: int) -> tuple[list
                 server.wait_for_background_work()
             listed = ", ".join(f"%(id{place})s" for place in range(len(values["ids"])))
             for name, sql in STATEMENTS.items():
-                answers = []
-                for (connection, process_id), spent in zip(systems, times[name]):
-                    before = process_cpu_ms(process_id)
-                    cursor = connection.execute(sql.format(list=listed), values)
-                    # A server still works for a moment after it has answered.
-                    time.sleep(0.002)
-                    spent.append(process_cpu_ms(process_id) - before)
-                    answers.append(Answer.of([], cursor.fetchall()))
-                if mismatch := difference(*answers):
-                    is_right = False
-                    print(f"  WRONG: {name}: {mismatch}")
+                spent, agree = timed_answers(name, systems, sql.format(list=listed), values)
+                is_right &= agree
+                for side, milliseconds in zip(times[name], spent):
+                    side.append(milliseconds)
     means = {name: (fmean(ours[learning:]), fmean(theirs[learning:])) for name, (ours, theirs) in times.items()}
     all_ours, all_theirs = zip(*means.values())
     means["geometric mean"] = geometric_mean(all_ours), geometric_mean(all_theirs)

@@ -124,6 +124,14 @@ def small_statements():
 
 
 @checked
+def forms_of_statements():
+    """a garage's reports on datasets have PostgreSQL's answers in each form"""
+    passes("--small", "datasets", "--forms", "--loads", "1", "--scale", "0.005")
+    figures = json.loads(Path(FOLDER, "results/forms-datasets.json").read_text())["figures"]
+    equal([figure["ratio"] > 0 for figure in figures], [True] * (3 * 19 + 12))
+
+
+@checked
 def risen_instructions():
     """a count of instructions fails when it is 5% above the recorded one, or has none"""
     recorded = Path(FOLDER, "instructions.json")
