@@ -17,7 +17,7 @@ enum ServerStatus {
 final class QuerySession {
     /// What the translator and `RowWriter` count on, whatever the user's defaults are.
     static let settings = [
-        (name: "application_name", value: "mysql"), ("sql_dialect", "duckdb"), ("default_transaction_read_only", "on"),
+        (name: "application_name", value: "mysql"), ("sql_dialect", "duckdb"), ("transaction_read_only", "on"),
         ("search_path", SessionState.defaultSchema), ("TimeZone", "UTC"), ("DateStyle", "ISO"), ("bytea_output", "hex"),
         ("extra_float_digits", "1"), ("standard_conforming_strings", "on"), ("client_encoding", "UTF8"),
         ("IntervalStyle", "postgres"),

@@ -36,17 +36,10 @@ extension SQLSession {
     }
 
     func setModes(_ modes: TransactionModes, position: Int? = nil) throws(LeibrixError) {
-        func tooLate(_ message: String) -> LeibrixError {
-            LeibrixError(
-                .failedTransaction, "\(message) before any query", hint: "Set it first in the transaction.",
-                position: position, sqlState: "25001")
-        }
         if transaction.hasRead, let wanted = modes.isolation, wanted != isolation {
-            throw tooLate("SET TRANSACTION ISOLATION LEVEL must be called")
+            throw Self.tooLate("SET TRANSACTION ISOLATION LEVEL must be called", position)
         }
-        if transaction.hasRead, modes.readOnly == false, transaction.isReadOnly ?? derived.isReadOnly {
-            throw tooLate("transaction read-write mode must be set")
-        }
+        if modes.readOnly == false { try requireMayBecomeWritable(position: position) }
         if let isolation = modes.isolation { settings.impose("transaction_isolation", isolation.rawValue) }
         if let readOnly = modes.readOnly { settings.impose("transaction_read_only", readOnly ? "on" : "off") }
         if let deferrable = modes.deferrable { settings.impose("transaction_deferrable", deferrable ? "on" : "off") }
@@ -54,8 +47,38 @@ extension SQLSession {
         tables?.change(to: TransactionIsolation(isolation), allowingWrites: !isReadOnly)
     }
 
+    private static func tooLate(_ message: String, _ position: Int?) -> LeibrixError {
+        LeibrixError(
+            .failedTransaction, "\(message) before any query", hint: "Set it first in the transaction.",
+            position: position, sqlState: "25001")
+    }
+
+    private func requireMayBecomeWritable(position: Int?) throws(LeibrixError) {
+        guard !settings.isAlwaysReadOnly else {
+            throw LeibrixError(
+                .readOnlyTransaction, "this session is read-only", hint: "It began with transaction_read_only = on.",
+                position: position)
+        }
+        guard transaction.hasRead, transaction.isReadOnly ?? derived.isReadOnly else { return }
+        throw Self.tooLate("transaction read-write mode must be set", position)
+    }
+
+    /// Before code that a statement runs can change settings. A read-only transaction then stays so to its end,
+    /// whatever becomes of the session's default.
+    package func holdAccessMode() {
+        transaction.hasRead = true
+        keepReadOnly()
+    }
+
+    /// Before the default may change. An implicit transaction follows it only until its first query.
+    func keepReadOnly() {
+        guard transaction.hasRead, transaction.isReadOnly == nil, derived.isReadOnly else { return }
+        transaction.apply(isolation: nil, readOnly: true)
+    }
+
     /// SET, or RESET if `values` is nil.
     func assign(_ name: String, _ values: [String]?, isLocal: Bool, position: Int? = nil) throws(LeibrixError) {
+        if name == "default_transaction_read_only" { keepReadOnly() }
         if let values {
             let isLocal: Bool = isLocal || SessionSettings.ofTransaction.contains(name)
             try settings.set(name, values, isLocal ? .local : .session, position: position)
@@ -66,7 +89,9 @@ extension SQLSession {
             let level: IsolationLevel? = settings.value(name).flatMap { IsolationLevel(rawValue: $0) }
             try setModes(TransactionModes(isolation: level), position: position)
         } else if name == "transaction_read_only" {
-            try setModes(TransactionModes(readOnly: settings.isOn(name)), position: position)
+            // What was asked for, also where the setting shows something else.
+            let asked: String? = settings.layers.local[name] ?? settings.value(name)
+            try setModes(TransactionModes(readOnly: asked == "on"), position: position)
         }
     }
 }

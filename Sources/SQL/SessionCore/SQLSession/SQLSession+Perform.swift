@@ -21,7 +21,22 @@ extension SQLSession {
         }
     }
 
+    /// The tag of a statement that a read-only transaction refuses. Every definition passes here, whichever store it
+    /// is for, so only the exceptions are listed.
+    private static func definingCommand(_ statement: Statement) -> String? {
+        switch statement {
+        // Readers may keep a table from being altered.
+        case .table(.lock(let lock)) where lock.isWeak: nil
+        case .administration(.dataset(.showTables)), .administration(.dataset(.showCreate)): nil
+        case .table(let statement): statement.tag
+        case .stream(let statement): statement.tag
+        case .administration(let statement): statement.tag
+        default: nil
+        }
+    }
+
     private func performInFamily(_ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
+        if let command = Self.definingCommand(parsed.statement) { try refuseReadOnly(command) }
         defer { staleReads.noteEnd(of: parsed.statement) }
         for family in server.families {
             if let execution = try await family.perform(parsed, in: self) { return execution }
@@ -40,6 +55,7 @@ extension SQLSession {
             try assign(name.name, nil, isLocal: false, position: name.position)
             return SQLExecution(tag: .fixed("RESET"))
         case .resetAll:
+            keepReadOnly()
             settings.resetAll()
             return SQLExecution(tag: .fixed("RESET"))
         case .discard(let what): return try await discard(what)
@@ -56,6 +72,7 @@ extension SQLSession {
             }
             await closeCursors(Set(cursors.keys))
             forgetStatements()
+            keepReadOnly()
             settings.resetAll()
             try settings.reset("role")
             statements.forgotten = .everything

@@ -44,6 +44,7 @@ extension SQLSession {
     func setConfig(_ name: String?, _ value: String?, isLocal: Bool) throws(LeibrixError) -> String {
         guard let name = name?.lowercased() else { throw LeibrixError(.invalidValue, "SET requires parameter name", hint: "Name a setting.", sqlState: "22004") }
         let isList: Bool = SettingDefinition.table[name]?.isList == true
+        if name.hasSuffix("transaction_read_only") { holdAccessMode() }
         try assign(name, value.map { isList ? SessionSettings.listElements($0) : [$0] }, isLocal: isLocal)
         return settings.value(name) ?? ""
     }

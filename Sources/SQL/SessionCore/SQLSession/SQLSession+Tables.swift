@@ -48,7 +48,7 @@ extension SQLSession {
 
     var isReadOnly: Bool {
         server.defaults.isFollower || server.defaults.fence?() != nil
-            || (transaction.isReadOnly ?? derived.isReadOnly)
+            || (transaction.isReadOnly ?? derived.isReadOnly) || settings.isLocallyReadOnly
     }
 
     package func refuseReadOnly(_ command: String) throws(LeibrixError) {
@@ -56,7 +56,9 @@ extension SQLSession {
         if let reason = server.defaults.fence?() { throw reason }
         let hint =
             server.defaults.isFollower
-            ? "This server is a follower: connect to the primary." : "SET TRANSACTION READ WRITE, or begin another."
+            ? "This server is a follower: connect to the primary."
+            : settings.isAlwaysReadOnly
+                ? "The session began with transaction_read_only = on." : "SET TRANSACTION READ WRITE, or begin another."
         throw LeibrixError(.readOnlyTransaction, "cannot execute \(command) in a read-only transaction", hint: hint)
     }
 

@@ -133,7 +133,9 @@ extension SQLSession {
 
     private func setDefaults(_ modes: TransactionModes) throws(LeibrixError) {
         if let isolation = modes.isolation { try settings.set("default_transaction_isolation", [isolation.rawValue], .session) }
-        if let readOnly = modes.readOnly { try settings.set("default_transaction_read_only", [readOnly ? "on" : "off"], .session) }
+        if let readOnly = modes.readOnly {
+            try assign("default_transaction_read_only", [readOnly ? "on" : "off"], isLocal: false)
+        }
         if let deferrable = modes.deferrable { try settings.set("default_transaction_deferrable", [deferrable ? "on" : "off"], .session) }
     }
 }

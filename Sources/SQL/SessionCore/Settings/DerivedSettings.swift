@@ -46,7 +46,7 @@ package final class DerivedSettings: Sendable {
         idleInTransactionTimeoutMS = settings.integer("idle_in_transaction_session_timeout")
         isSynchronous = settings.value("synchronous_commit") != "off"
         commitsLocally = settings.value("synchronous_commit") == "local"
-        isReadOnly = settings.isOn("default_transaction_read_only")
+        isReadOnly = settings.isOn("default_transaction_read_only") || settings.isAlwaysReadOnly
         isDeferrable = settings.isOn("default_transaction_deferrable")
         isolation =
             settings.value("default_transaction_isolation").flatMap { IsolationLevel(rawValue: $0) } ?? .readCommitted

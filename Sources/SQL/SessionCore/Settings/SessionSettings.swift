@@ -45,7 +45,7 @@ package struct SessionSettings: Sendable {
 
     /// The value of a known or made-up setting; nil if there is none of this name.
     package func value(_ name: String) -> String? {
-        if defaults.isFollower, name == "transaction_read_only" { return "on" }
+        if name == "transaction_read_only", defaults.isFollower || isAlwaysReadOnly { return "on" }
         // Not for a refusal that passes: sessions keep what they derive from this.
         if defaults.fence?()?.code == .readOnlyTransaction, name.hasSuffix("transaction_read_only") { return "on" }
         if let value = layers.local[name] ?? layers.session[name] ?? started[name] {
@@ -99,6 +99,9 @@ package struct SessionSettings: Sendable {
         knownDigest = digest
         return digest
     }
+
+    /// Whoever opens a session with transaction_read_only, as for an agent's request, asks for all its transactions.
+    var isAlwaysReadOnly: Bool { started["transaction_read_only"] == "on" }
 
     package var isLocallyReadOnly: Bool { layers.local["transaction_read_only"] == "on" }
 

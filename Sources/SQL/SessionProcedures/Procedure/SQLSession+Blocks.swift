@@ -68,6 +68,7 @@ extension SQLSession {
 
     /// Runs a block's statements, which may want savepoints: the implicit transaction is a transaction block meanwhile.
     func asBlock<T: Sendable>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
+        holdAccessMode()
         let isOwn = !transaction.isBlock
         let before: TransactionState = transaction
         if isOwn { openBlock() }
