@@ -21,6 +21,8 @@ package struct AccessScript {
     /// A policy that admits no row. Its condition records which version of the source's policies was installed.
     static let markerPolicy: String = "copied from the source"
     private static let exemptionPolicy: String = "exempt at the source"
+    /// Of a role that may create in the source's schema public.
+    static let creationRights: [String] = ["CREATE ON SCHEMA public", "CREATE ON DATABASE leibrix"]
 
     package var ledger: RightsLedger = RightsLedger()
     let source: SourceRights
@@ -110,7 +112,7 @@ package struct AccessScript {
         }
     }
 
-    private var creation: [String] { grant("CREATE ON SCHEMA public", to: source.creators) }
+    private var creation: [String] { Self.creationRights.flatMap { grant($0, to: source.creators) } }
 
     /// The reasons of the relations that get no grant.
     package var ungranted: [DatasetName: String] {

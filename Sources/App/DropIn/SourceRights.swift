@@ -77,11 +77,11 @@ package struct SourceRights: Sendable {
 
     var roles: [Role] = []
     /// The roles with USAGE, by schema.
-    var schemas: [String: [String]] = [:]
+    package var schemas: [String: [String]] = [:]
     /// Those that the connected user may use.
     package private(set) var usableSchemas: Set<String> = []
     /// The roles that may create objects in the schema public.
-    var creators: [String] = []
+    package var creators: [String] = []
     /// Whether the connected user may.
     package private(set) var mayCreate: Bool = false
     var relations: [Relation] = []
@@ -113,7 +113,7 @@ package struct SourceRights: Sendable {
     }
 
     /// The roles that may call all its overloads.
-    func callers(of name: DatasetName) -> [String] {
+    package func callers(of name: DatasetName) -> [String] {
         let lists: [Set<String>] = functions.filter { $0.name == name }.map { Set($0.callers) }
             .filter { !$0.contains(PrivilegeGrant.everybody) }
         guard let first = lists.first else { return [PrivilegeGrant.everybody] }

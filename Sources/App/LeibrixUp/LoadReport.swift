@@ -84,7 +84,7 @@ struct LoadReport {
             let epochs = (try? engine.epochs(tenant: spec.tenant, dataset: spec.name)) ?? []
             let rows = epochs.reduce(0) { $0 + ($1.state == .ready ? Int($1.rows) : 0) }
             let state = failure.map { "READY, but its refresh FAILED: \(Self.text($0, of: table))" } ?? "READY"
-            let access: String = marksPrivate && Self.isPrivate(spec) ? " (private)" : ""
+            let access: String = marksPrivate && spec.access.isPrivate ? " (private)" : ""
             progress.line("  \(name) \(padLeft(grouped(rows), 13)) rows  \(state)\(access)")
             let record = engine.record(spec.key)
             if let notice = record?.spec.droppedKeyNotice { progress.line("    warning: \(notice.message)") }
@@ -101,20 +101,17 @@ struct LoadReport {
         return "    \(note.summary)\(value)\(option)"
     }
 
-    private static func isPrivate(_ spec: DatasetSpec) -> Bool {
-        spec.access.revoked.contains(PrivilegeGrant.everybody)
-    }
-
     /// A database's own grants and policies do not come along.
     func showAccess() {
-        let hasPrivate: Bool = records.contains { Self.isPrivate($0.spec) }
-        if hasPrivate {
+        if records.contains(where: \.spec.access.isPrivate) {
             progress.line("Copies of tables with row-level security are private: repeat their policies, then GRANT.")
         }
-        guard records.contains(where: { !$0.spec.access.isRestricted }) else { return }
+        let open: Int = records.count { !$0.spec.access.isRestricted }
         progress.line(
-            "The \(hasPrivate ? "other " : "")datasets are open to all users of this server, whatever the source "
-                + "grants, unless you REVOKE them.")
+            open == 0
+                ? "The source's grants are not copied: other users read a dataset after GRANT SELECT."
+                : "\(open) datasets are open to all users of this server, whatever the source grants, unless you "
+                    + "REVOKE them.")
     }
 
     /// Returns the number of tables that failed, or whose refresh did.

@@ -9,6 +9,7 @@ internal import Mirrors
 internal import Platform
 public import ServerConfiguration
 internal import Session
+internal import TableEngine
 
 public struct QuickStart: Sendable {
     private static let catalog: String = ImportSettings.catalog
@@ -195,7 +196,9 @@ public struct QuickStart: Sendable {
 
     private func apply(_ options: inout TableOptions, _ server: Server) async -> [(table: String, error: LeibrixError)]
     {
-        await options.apply(server.parts.datasets, refresh: refresh) { (sql) async throws(LeibrixError) in
+        let catalog: TableCatalog = server.parts.home.tables.catalog
+        return await options.apply(server.parts.datasets, catalog, refresh: refresh) {
+            (sql) async throws(LeibrixError) in
             _ = try await rows(sql, server)
         }
     }

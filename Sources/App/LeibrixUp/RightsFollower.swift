@@ -47,6 +47,10 @@ actor RightsFollower {
     private var isChecking: Bool = false
     /// The state for which the last complete check decided, with its rules.
     private var decided: (found: Findings, versions: [DatasetName: String], rules: SourceRules)?
+    /// The `otherGrants` of that check. One that the user lacks afterwards was revoked by an administrator.
+    private var appliedGrants: Set<OtherGrant> = []
+
+    private var isLoginRestricted: Bool { server.parts.principals.user(ledger.login)?.isAdministrator == false }
 
     /// Before the first import has ended, there is nothing that anybody may read.
     private var hasImported: Bool { storedLedger != nil || Files.exists(directory + "/access.sql") }
@@ -96,7 +100,9 @@ actor RightsFollower {
     }
 
     private func apply(for user: (atSource: String, login: String)?) async throws(LeibrixError) {
-        if let user { (ledger.sourceUser, ledger.login, decided) = (user.atSource, user.login, nil) }
+        if let user {
+            (ledger.sourceUser, ledger.login, decided, appliedGrants) = (user.atSource, user.login, nil, [])
+        }
         let (objects, versions) = server.imported
         let isCurrent: Bool = decided?.versions == versions && decided?.found.verified == verified
         let known: String? = isCurrent ? decided?.found.version : nil
@@ -127,8 +133,12 @@ actor RightsFollower {
         let changed: [DatasetName: SourceRights.Reading] = found.readings.filter { name, reading in
             versions[name] != decided?.versions[name] || reading != decided?.found.readings[name]
         }
-        try await grant(changed, found.rights, objects)
-        decided = (found, versions, rules)
+        try await grant(changed, objects)
+        let others: [OtherGrant: Bool] = otherGrants(found.rights, objects)
+        for (grant, isHeld) in others where !isHeld && !appliedGrants.contains(grant) {
+            _ = try await run("GRANT \(grant.right) TO \(sqlIdentifier(ledger.login))")
+        }
+        (decided, appliedGrants) = ((found, versions, rules), Set(others.keys))
     }
 
     /// nil if the source's rights still have the version `known`.
@@ -166,10 +176,10 @@ actor RightsFollower {
         say("To grant what the source allows now, review and run \(directory)/access.sql")
     }
 
-    private func grant(
-        _ readings: [DatasetName: SourceRights.Reading], _ rights: SourceRights, _ objects: ImportedObjects
-    ) async throws(LeibrixError) {
-        guard server.parts.principals.user(ledger.login)?.isAdministrator == false else { return }
+    private func grant(_ readings: [DatasetName: SourceRights.Reading], _ objects: ImportedObjects)
+        async throws(LeibrixError)
+    {
+        guard isLoginRestricted else { return }
         let user: String = sqlIdentifier(ledger.login)
         var (granted, revoked): ([DatasetName], [DatasetName]) = ([], [])
         for (name, reading) in readings {
@@ -186,23 +196,52 @@ actor RightsFollower {
                 _ = try await run("\(verb) SELECT ON \(group.map(\.sql).joined(separator: ", ")) \(word) \(user)")
             }
         }
+    }
+
+    /// A right that the URI's user has at the source, other than to read a relation.
+    private struct OtherGrant: Hashable {
+        /// What stands between GRANT and TO.
+        let right: String
+        /// When PUBLIC loses a right that the user keeps, the user needs a grant of its own.
+        let isPublic: Bool
+        /// A function that is imported anew has no grants, and another id.
+        var function: TableID?
+    }
+
+    /// With whether the user has each here.
+    private func otherGrants(_ rights: SourceRights, _ objects: ImportedObjects) -> [OtherGrant: Bool] {
+        guard isLoginRestricted else { return [:] }
         let local: TableCatalog = server.home.tables.catalog
-        func lacks(_ privilege: TablePrivilege, on schema: String) -> Bool {
-            local.schema(schema)?.shownPrivileges.allows(privilege, to: [ledger.login]) == false
+        var grants: [OtherGrant: Bool] = [:]
+        func add(
+            _ privilege: TablePrivilege, on object: String, atSource: [String], here: [PrivilegeGrant]?,
+            function: TableID? = nil
+        ) {
+            let grant = OtherGrant(
+                right: "\(privilege.rawValue.uppercased()) ON \(object)",
+                isPublic: atSource.contains(PrivilegeGrant.everybody), function: function)
+            grants[grant] = here?.allows(privilege, to: [ledger.login]) ?? true
         }
         let schemas: Set<String> = Set(objects.relations.keys.map(\.schema) + objects.functions.keys.map(\.schema))
-        for schema in schemas.intersection(rights.usableSchemas) where lacks(.usage, on: schema) {
-            _ = try await run("GRANT USAGE ON SCHEMA \(sqlIdentifier(schema)) TO \(user)")
+        for name in schemas.intersection(rights.usableSchemas) {
+            let here: [PrivilegeGrant]? = local.schema(name)?.shownPrivileges
+            add(.usage, on: "SCHEMA \(sqlIdentifier(name))", atSource: rights.schemas[name] ?? [], here: here)
         }
-        if rights.mayCreate, lacks(.create, on: TableCatalog.publicSchema) {
-            _ = try await run("GRANT CREATE ON SCHEMA public TO \(user)")
+        if rights.mayCreate {
+            let here: [PrivilegeGrant]? = local.schema(TableCatalog.publicSchema)?.shownPrivileges
+            add(.create, on: "SCHEMA public", atSource: rights.creators, here: here)
+            let tenant: TenantRecord? = server.parts.principals.tenant(DropInServer.tenant)
+            add(.create, on: "DATABASE leibrix", atSource: rights.creators, here: tenant?.firstDatabasePrivileges)
         }
         for function in local.functions where function.mirror?.catalog == server.catalog {
             let name = DatasetName(schema: function.schema, name: function.name)
-            guard !function.grants.allows(.execute, to: [ledger.login]), rights.mayCall(name) else { continue }
+            guard rights.mayCall(name) else { continue }
             let types: String = function.arguments.map(\.type).joined(separator: ", ")
-            _ = try await run("GRANT EXECUTE ON FUNCTION \(name.sql)(\(types)) TO \(user)")
+            add(
+                .execute, on: "FUNCTION \(name.sql)(\(types))", atSource: rights.callers(of: name),
+                here: function.grants, function: function.id)
         }
+        return grants
     }
 
     private func noteSuccess() {

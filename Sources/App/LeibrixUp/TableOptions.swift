@@ -43,7 +43,8 @@ struct TableOptions: Sendable {
     /// After an import: imports again, with their options, the tables that failed without them, and replaces the
     /// datasets that have others. `run` runs a statement. Returns the datasets that stay as they were, with the reason.
     mutating func apply(
-        _ engine: DatasetEngine, refresh: String, run: (String) async throws(LeibrixError) -> Void
+        _ engine: DatasetEngine, _ catalog: TableCatalog, refresh: String,
+        run: (String) async throws(LeibrixError) -> Void
     ) async -> [(table: String, error: LeibrixError)] {
         let tenant = TenantRecord.defaultName
         let problems = engine.importProblems().filter { $0.key.tenant == tenant }.flatMap(\.value)
@@ -64,6 +65,7 @@ struct TableOptions: Sendable {
                 let usual = [
                     SpecOption("refresh", .string(refresh)), SpecOption("dialect", "postgres"),
                     SpecOption(DatasetSpec.schemaChangeOption, "follow"),
+                    DatasetSpec.readersOption(in: dataset.schema, creator: UserRecord.adminName, catalog),
                 ]
                 do throws(LeibrixError) {
                     try await engine.createDataset(

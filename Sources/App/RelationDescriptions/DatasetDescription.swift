@@ -48,21 +48,34 @@ package struct DatasetDescription {
             let condition = PolicyText(policy, on: dataset.spec.qualifiedName, catalog).shown
             return .init(roles: policy.roles, isRestrictive: policy.isRestrictive, condition: condition)
         }
-        guard !access.revoked.isEmpty else { return relation }
-        relation.privileges = []
-        for user in principals.users
-        where user.tenant == dataset.spec.tenant && (user.mayLogIn || access.grants[user.name] != nil) {
-            let columns = access.columns(for: principals.roles(of: user.name, after: []))
+        (relation.rules.isDataset, relation.privileges) = (true, [])
+        for (role, columns) in grants(on: dataset.spec).sorted(by: { $0.key < $1.key }) {
             if columns == .all {
-                relation.privileges?.append(
-                    .init(grantee: user.name, privileges: [.select], grantor: UserRecord.adminName))
+                relation.privileges?.append(.init(grantee: role, privileges: [.select], grantor: UserRecord.adminName))
                 continue
             }
             for column in relation.columns where columns.allows(column.name) {
-                relation.rules.columnReaders[column.name, default: []].append(user.name)
+                relation.rules.columnReaders[column.name, default: []].append(role)
             }
         }
         return relation
+    }
+
+    /// An access list cannot say "everybody but these", so that is shown as a grant to each remaining user.
+    private func grants(on spec: DatasetSpec) -> [String: DatasetAccess.Columns] {
+        var grants: [String: DatasetAccess.Columns] = spec.access.grants
+        let revoked: Set<String> = spec.access.revoked
+        if revoked.isEmpty {
+            grants[PrivilegeGrant.everybody] = .all
+        } else if !revoked.contains(PrivilegeGrant.everybody) {
+            for user in principals.users
+            where user.tenant == spec.tenant && user.mayLogIn
+                && revoked.isDisjoint(with: principals.roles(of: user.name))
+            {
+                grants[user.name] = .all
+            }
+        }
+        return grants.filter { $0.key != UserRecord.adminName }
     }
 
     private func addPrimary(

@@ -94,6 +94,7 @@ package struct TableDescription {
         relation.rules = .init(view.rowSecurity.shown(catalog))
         relation.checkOption = view.checkOption
         if view.isInvoker { relation.options = ["security_invoker=true"] }
+        if view.isBarrier { relation.options.append("security_barrier=true") }
         relation.comment(columns: view.columnComments)
         return relation
     }

@@ -19,8 +19,10 @@ package struct RouteReport: Sendable {
 
     package init(_ routed: RoutedQuery) {
         let decision = routed.decision
-        (self.decision, estimatedRows) = (decision, routed.estimatedRows)
-        scannedRows = routed.query?.isRestricted == true ? nil : routed.scannedRows
+        self.decision = decision
+        // How many rows a condition leaves to read would tell the ranges of those that a policy hides.
+        (estimatedRows, scannedRows) =
+            routed.query?.isRestricted == true ? (nil, nil) : (routed.estimatedRows, routed.scannedRows)
         isRouted = routed.query != nil || routed.cached != nil || decision.route == .source
         stalenessMS = routed.stalenessNanos.map { Int64($0 / 1_000_000) }
         relations = decision.route == .source ? [] : routed.query?.relations ?? routed.cached?.relations ?? []

@@ -111,7 +111,9 @@ internal import Testing
         #expect(await admin.failure("DROP USER ana")?.sqlState == "2BP01")
         try await admin.run("ALTER DEFAULT PRIVILEGES IN SCHEMA public REVOKE ALL ON TABLES FROM ana; CREATE TABLE later (a int)")
         #expect(await ana.failure("SELECT * FROM later")?.sqlState == "42501")
-        #expect(await admin.failure("ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO ana")?.sqlState == "0A000")
+        try await admin.run("ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO ana")
+        try await admin.run("CREATE TABLE anywhere (a int)")
+        #expect(await ana.failure("SELECT * FROM anywhere") == nil)
     }
 
     @Test func rolesGiveTheirPrivileges() async throws {

@@ -24,6 +24,7 @@ with Cluster(program, folder, gateways=2) as cluster:
     admin = cluster.connect()
     admin.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{cluster.lake}')")
     admin.execute("CREATE DATASET t FROM lake.t")
+    admin.execute("GRANT SELECT ON t TO PUBLIC")
     until(lambda: has_copies(2))
 
     @checked

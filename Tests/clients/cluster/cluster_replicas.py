@@ -85,6 +85,7 @@ with cluster:
     settle()
     a.execute("CREATE VIEW early AS TABLE t")
     ana = cluster.user("ana", "TENANT a")
+    a.execute("GRANT SELECT ON t, big TO ana")
 
     @checked
     def _():
@@ -110,7 +111,7 @@ with cluster:
         """views, policies, roles and settings hold at replicas"""
         a.execute("CREATE SCHEMA s; CREATE VIEW s.late AS SELECT * FROM early WHERE n > 5; CREATE ROLE low")
         a.execute("CREATE POLICY own ON t TO ana USING (n <= current_setting('app.top', true)::int)")
-        a.execute("CREATE POLICY two ON t TO low USING (n <= 2)")
+        a.execute("CREATE POLICY two ON t TO low USING (n <= 2); GRANT SELECT ON t TO low")
         ana.execute("SET app.top = 4")
         spreads(asking(ana), "SELECT count(*) AS {} FROM t", 4)
         ana.execute("DISCARD ALL")

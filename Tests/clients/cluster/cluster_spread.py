@@ -313,6 +313,7 @@ def run_checks():
     def policies():
         """row policies and privileges hold"""
         clerk = cluster.user("clerk", "TENANT shop")
+        spread.execute("GRANT SELECT ON events TO clerk")
         spread.execute("CREATE POLICY few ON events TO clerk USING (country = 'c2' AND item < 9)")
         spread.execute("REVOKE SELECT (price) ON events FROM clerk")
         until(lambda: failure(clerk.execute, "SELECT sum(price) FROM events"))

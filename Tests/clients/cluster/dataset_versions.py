@@ -80,7 +80,7 @@ with Cluster(*sys.argv[1:3], workers=3) as cluster:
         "CREATE INDEX by_id ON sales (id)",
         "CREATE ROLLUP by_seller ON sales AS SELECT seller, count(*) FROM sales GROUP BY seller",
         "CREATE VIEW report AS SELECT id, seller FROM sales",
-        "GRANT SELECT ON report TO staff",
+        "GRANT SELECT ON report, sellers TO staff",
     ]:
         admin.execute(statement)
     ana, bob = cluster.user("ana"), cluster.user("bob")

@@ -89,10 +89,12 @@ with cluster:
     def policy() -> None:
         """a policy that compares with a setting filters at the holders, by the setting's current value"""
         clerk = cluster.user("clerk")
+        admin.execute(f"GRANT SELECT ON {', '.join(LAYOUTS)} TO clerk")
         clerk.execute("SET app.shop = '9'")
         for name in LAYOUTS:
             admin.execute(f"CREATE POLICY own ON {name} USING (shop::text = current_setting('app.shop'))")
-            until(lambda name=name: one(clerk, f"SELECT count(*) FROM {name}") == 0)
+            counted = f"SELECT count(*) FROM {name}"
+            until(lambda counted=counted: not failure(clerk.execute, counted) and one(clerk, counted) == 0)
         for shop in 1, 2:
             clerk.execute(f"SET app.shop = '{shop}'")
             agrees(clerk, "SELECT min(shop), max(url), sum(cents) FROM sales")

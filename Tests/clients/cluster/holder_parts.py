@@ -190,6 +190,7 @@ with cluster:
         """policies hold in a part and over its stored rows, and no expression meets a hidden row"""
         clerk = cluster.user("clerk")
         admin.execute("GRANT USAGE ON SCHEMA whole, sharded TO clerk")
+        admin.execute("GRANT SELECT ON ALL TABLES IN SCHEMA public, whole, sharded TO clerk")
         for layout in "whole", "sharded":
             admin.execute(f"CREATE POLICY own ON {layout}.orders TO clerk USING (shop = 1)")
             admin.execute(f"CREATE POLICY own ON {layout}.lines TO clerk USING (item IN (SELECT id FROM shops))")

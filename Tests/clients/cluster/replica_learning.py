@@ -83,6 +83,7 @@ with cluster:
         session.execute(f"CREATE DATASET {name} FROM lake.{source} WITH (replicas = 3, dialect = 'postgres')")
     settle()
     ann = cluster.user("ann", "TENANT a")
+    a.execute("GRANT SELECT ON goods, rates, fees TO ann")
 
     @checked
     def affinity() -> None:

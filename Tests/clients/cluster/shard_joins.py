@@ -63,6 +63,7 @@ with Cluster(*sys.argv[1:3], workers=2) as cluster:
         """it never has the rows that a policy hides in its namesake"""
         lead = cluster.user("lead")
         admin.execute("GRANT USAGE ON SCHEMA training TO lead")
+        admin.execute("GRANT SELECT ON public.staff, training.staff TO lead")
         admin.execute("CREATE POLICY own ON public.staff TO lead USING (team = 1)")
         counted = "SELECT count(*) FROM staff"
         until(lambda: not failure(lead.execute, counted) and one(lead, counted) == 30)

@@ -106,7 +106,7 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
         composed, decomposed = "Caf\u00e9", "Cafe\u0301"
         visits.write(f"{lake}/orgs.parquet", f"SELECT if(i < 7, '{composed}', '{decomposed}') org FROM range(9) r(i)")
         visits.create(admin, "orgs", "orgs", "dialect = 'postgres'")
-        admin.execute("CREATE USER web PASSWORD 'p'")
+        admin.execute("CREATE USER web PASSWORD 'p'; GRANT SELECT ON orgs TO web")
         admin.execute("CREATE POLICY own ON orgs TO web USING (org = current_setting('app.org'))")
         with server.connect("web") as web:
             for mode, prepare in ("on", False), ("off", False), ("on", True):
@@ -136,6 +136,7 @@ with Server(program, f"{folder}/server", "--auto-rollups=false", "--result-cache
         admin.execute("CREATE TABLE chosen (device text); INSERT INTO chosen VALUES ('phone')")
         admin.execute("CREATE USER reader PASSWORD 'p'; GRANT SELECT ON chosen TO reader")
         visits.create(admin, "guarded", options="dialect = 'postgres'")
+        admin.execute("GRANT SELECT ON guarded TO reader")
         admin.execute("CREATE POLICY one ON guarded TO reader USING (device = (SELECT device FROM chosen))")
         sql = "SELECT min(device), max(device) FROM guarded"
         with server.connect("reader") as reader:

@@ -205,8 +205,8 @@ def set_up(admin):
         )
     admin.execute("CREATE VIEW daily_view AS SELECT * FROM daily WHERE device <> 'phone'")
     admin.execute("CREATE USER ana PASSWORD 'p'")
-    admin.execute("GRANT SELECT ON products, daily_view TO ana")
-    admin.execute("CREATE USER ben PASSWORD 'p'")
+    admin.execute(f"GRANT SELECT ON {', '.join(DATASETS)}, products, daily_view TO ana")
+    admin.execute(f"CREATE USER ben PASSWORD 'p'; GRANT SELECT ON {', '.join(DATASETS)} TO ben")
     admin.execute("REVOKE SELECT (visitor) ON daily FROM ben")
 
 

@@ -93,7 +93,10 @@ with server:
     stop()
 
 learned = saved.read_bytes()
-for change in "CREATE POLICY own ON goods USING (owner = 1)", "DROP POLICY own ON goods; REVOKE ALL ON rates FROM ann":
+for change in (
+    "CREATE POLICY own ON goods USING (owner = 1)",
+    "ALTER TABLE goods DISABLE ROW LEVEL SECURITY; REVOKE ALL ON rates FROM ann",
+):
     saved.write_bytes(learned[:-9])
     with server:
         server.connect().execute(change)

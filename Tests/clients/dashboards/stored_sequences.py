@@ -245,7 +245,7 @@ with Server(program, f"{folder}/server", *([] if is_hidden_only else ["--plan-by
         "ALTER ROLE customer SET max_staleness = '1h'",
         "ALTER ROLE application TRUSTED_SQL",
         "CREATE POLICY own ON visits TO customer, application USING (device = 'phone')",
-        "GRANT SELECT ON items, raised, of_tables, of_both TO customer, application",
+        "GRANT SELECT ON visits, items, raised, of_tables, of_both TO customer, application",
         "ALTER TABLE items ENABLE ROW LEVEL SECURITY",
         "CREATE POLICY own ON items TO customer, application USING (owner < 3)",
     ):

@@ -48,7 +48,7 @@ def keeps(wanted, script):
 
 def anew():
     run(admin, """DROP DATASET IF EXISTS orders; DROP TABLE IF EXISTS members, people CASCADE;
-        DROP FUNCTION IF EXISTS my_org; CREATE DATASET orders FROM lake.orders;
+        DROP FUNCTION IF EXISTS my_org; CREATE DATASET orders FROM lake.orders WITH (private = false);
         CREATE TABLE members (usr text, org text);
         INSERT INTO members VALUES ('ana', 'a'), ('bob', 'b'); GRANT SELECT ON members TO ana""")
     if in_memory:
@@ -105,6 +105,7 @@ def functions():
 def datasets():
     """a policy follows the datasets that it reads, and its own"""
     run(admin, """CREATE SCHEMA crm; GRANT USAGE ON SCHEMA crm TO ana; CREATE DATASET crm.areas FROM lake.areas;
+        GRANT SELECT ON crm.areas TO ana;
         REFRESH DATASET crm.areas; CREATE POLICY own ON orders USING (orders.org IN (SELECT org FROM crm.areas))""")
     fails(admin, "2BP01", "DROP DATASET crm.areas", "DROP SCHEMA crm CASCADE")
     keeps("b", "ALTER DATASET crm.areas RENAME TO zones")
@@ -118,13 +119,15 @@ def datasets():
 def schemas():
     """a dataset needs USAGE on its schema, and can be created private"""
     run(admin, """CREATE SCHEMA pay; IMPORT DATASETS FROM lake LIMIT TO (orders) INTO pay;
-        CREATE VIEW shown AS SELECT org FROM pay.orders; GRANT SELECT ON shown TO ana""")
+        CREATE VIEW shown AS SELECT org FROM pay.orders; GRANT SELECT ON shown, pay.orders TO ana""")
     fails(ana, "42501", "SELECT count(*) FROM pay.orders", "CREATE VIEW mine AS SELECT * FROM pay.orders")
     equal(seen("shown"), "abc")
     admin.execute("GRANT USAGE ON SCHEMA pay TO ana")
     equal(seen("pay.orders"), "abc")
-    run(admin, """IMPORT DATASETS FROM lake LIMIT TO (orders) INTO fresh;
-        IMPORT DATASETS FROM lake LIMIT TO (areas) INTO fresh WITH (private = true)""")
+    run(admin, """ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO PUBLIC;
+        IMPORT DATASETS FROM lake LIMIT TO (orders) INTO fresh;
+        IMPORT DATASETS FROM lake LIMIT TO (areas) INTO fresh WITH (private = true);
+        ALTER DEFAULT PRIVILEGES REVOKE SELECT ON TABLES FROM PUBLIC""")
     equal(seen("fresh.orders"), "abc")
     fails(ana, "42501", "SELECT count(*) FROM fresh.areas")
     admin.execute("GRANT SELECT ON fresh.areas TO ana")
@@ -211,7 +214,7 @@ def streams():
     joined = [("a",)]
     for lose, regain in [
         ("REVOKE SELECT ON orders FROM PUBLIC", "GRANT SELECT ON orders TO ana"),
-        ("CREATE POLICY own ON orders USING (org = 'a')", "DROP POLICY own ON orders"),
+        ("CREATE POLICY own ON orders USING (org = 'a')", "ALTER DATASET orders DISABLE ROW LEVEL SECURITY"),
     ]:
         admin.execute(lose)
         ana.execute("INSERT INTO ids VALUES (2)")
@@ -279,6 +282,7 @@ def earlier_release():
     """Stores two policies without dependencies. The table of one is gone."""
     anew()
     run(admin, f"""CREATE POLICY own ON orders USING ({MEMBERS}); CREATE DATASET areas FROM lake.areas;
+        GRANT SELECT ON areas TO ana;
         REFRESH DATASET areas; CREATE POLICY own ON areas USING (org IN (SELECT 'lost'))""")
 
 

@@ -34,13 +34,13 @@ def denied(connection, *statements):
 
 def anew(dialect="postgres"):
     admin.execute("DROP VIEW IF EXISTS totals, mine; DROP DATASET IF EXISTS deals")
-    admin.execute(f"CREATE DATASET deals FROM lake.deals WITH (dialect = '{dialect}')")
+    admin.execute(f"CREATE DATASET deals FROM lake.deals WITH (dialect = '{dialect}', private = false)")
     if in_memory:
         admin.execute("REFRESH DATASET deals")
 
 
 def grants():
-    """users read a dataset until it is revoked"""
+    """users read an open dataset until it is revoked"""
     equal(ana.execute(COUNT, prepare=True).fetchall(), [(60,)])
     ana.execute(f"PREPARE counted AS {COUNT}")
     admin.execute("REVOKE ALL ON ALL TABLES IN SCHEMA public FROM ana; GRANT SELECT ON areas TO ana")
@@ -195,6 +195,7 @@ def other_readers():
 def rollups():
     """partial aggregates and rollups give each user their rows, and fail on no others"""
     admin.execute("""CREATE DATASET many FROM lake.many WITH (dialect = 'postgres'); REFRESH DATASET many;
+        GRANT SELECT ON many TO PUBLIC;
         CREATE ROLLUP notes ON many AS SELECT region, note, count(*) FROM many GROUP BY 1, 2;
         CREATE POLICY eu ON many TO ana USING (region = 'eu');
         CREATE POLICY listed ON many TO bob USING (region IN (SELECT min(area) FROM areas WHERE who = 'ana'))""")
@@ -211,7 +212,7 @@ def redefined():
     """grants, policies and the dialect stay with a dataset that is replaced or renamed"""
     admin.execute("CREATE SCHEMA crm; GRANT USAGE ON SCHEMA crm TO PUBLIC")
     admin.execute("""CREATE DATASET crm.deals FROM lake.deals WITH (dialect = 'postgres');
-        CREATE POLICY eu ON crm.deals USING (region = 'eu'); REVOKE SELECT ON crm.deals FROM bob""")
+        CREATE POLICY eu ON crm.deals USING (region = 'eu'); GRANT SELECT ON crm.deals TO ana""")
     if in_memory:
         admin.execute("CREATE OR REPLACE DATASET crm.deals FROM lake.deals")
     equal(counts(), [60, 60, 60])
@@ -255,7 +256,7 @@ def audit():
 for in_memory, place, options in (True, "memory", []), (False, "fallback", ["--dataset-memory", "1B"]):
     with Server(program, f"{folder}/{place}", *options) as admin:
         admin.execute(f"""CREATE CATALOG lake WITH (type = 'parquet', uri = '{folder}/lake', fallback_concurrency = 1);
-            CREATE DATASET areas FROM lake.areas WITH (dialect = 'postgres');
+            CREATE DATASET areas FROM lake.areas WITH (dialect = 'postgres', private = false);
             CREATE ROLE staff; CREATE USER ana PASSWORD 'p' IN ROLE staff; CREATE USER bob PASSWORD 'p'""")
         if in_memory:
             admin.execute("REFRESH DATASET areas")

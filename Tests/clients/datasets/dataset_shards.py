@@ -59,7 +59,7 @@ for key in [
 def access():
     """grants and policies reach the workers"""
     equal(value(admin, "SELECT max(units) / 5 FROM spread"), 2)
-    admin.execute("CREATE USER clerk PASSWORD 'p'")
+    admin.execute("CREATE USER clerk PASSWORD 'p'; GRANT SELECT ON whole, spread TO clerk")
     clerk = eventually(partial(connect, user="clerk"), psycopg.Error)
     for name in "whole", "spread":
         admin.execute(f"CREATE POLICY few ON {name} USING (state = 's1' AND id / 30 = 0)")

@@ -16,6 +16,7 @@ with postgres() as (source, catalog), Server(program, folder) as server, open(f"
     source.execute(file.read().split("-- queries\n")[0])
     server.execute(f"CREATE CATALOG pg WITH ({catalog}, dialect = 'postgres')")
     server.execute("CREATE DATASET sales FROM pg.sales; REFRESH DATASET sales; CREATE USER superset PASSWORD 'p'")
+    server.execute("GRANT SELECT ON sales TO superset")
     addresses = [f"superset:p@127.0.0.1:{server.port}/leibrix", f"admin@127.0.0.1:{source.info.port}/postgres"]
     client = [f"{root}/.deps/venv-superset/bin/python", f"{here}/superset_client.py", folder, *addresses]
     sys.exit(subprocess.run(client, check=False).returncode)

@@ -68,6 +68,15 @@ with postgres("wal_level=logical") as (source, _):
         bi, ana, bo, auditor, own = map(connect, ("bi", "ana", "bo", "auditor", "own"))
 
         @checked
+        def local_revocations():
+            """an administrator's REVOKE from the URI's user outlasts changes of other rights at the source"""
+            server.execute("REVOKE USAGE ON SCHEMA annex FROM bi")
+            for role in "own_one", "own_two":
+                change(f"CREATE ROLE {role}; GRANT SELECT ON cards TO {role}")
+            refused(bi, "TABLE annex.keys", "42501")
+            server.execute("GRANT USAGE ON SCHEMA annex TO bi")
+
+        @checked
         def revocations():
             """each kind of REVOKE is repeated, also after an outdated file, and an administrator's own grants stay"""
             reads = ["TABLE mirrored", "TABLE copied", "TABLE listed", "TABLE rota", "TABLE annex.keys",

@@ -14,7 +14,7 @@ SCHEMA = """
     CREATE TABLE parts (id int) PARTITION BY HASH (id);
     CREATE TABLE part PARTITION OF parts FOR VALUES WITH (MODULUS 1, REMAINDER 0);
     CREATE FUNCTION twice(n percent) RETURNS int IMMUTABLE RETURN n * 2;
-    CREATE VIEW large AS SELECT twice(id) AS n FROM items WHERE s > 'small';
+    CREATE VIEW large WITH (security_barrier) AS SELECT twice(id) AS n FROM items WHERE s > 'small';
     CREATE FUNCTION above(low int) RETURNS SETOF int STABLE LANGUAGE sql AS 'SELECT n FROM large WHERE n > low';
     CREATE FUNCTION closed() RETURNS int IMMUTABLE RETURN 1; REVOKE EXECUTE ON FUNCTION closed FROM PUBLIC;
     CREATE FUNCTION last_day(date) RETURNS date IMMUTABLE RETURN $1;
@@ -69,6 +69,7 @@ with postgres() as (source, options):
                   ["by_number", "copied", "items", "parts", "stored", "words"])
             same("SELECT * FROM by_word WHERE w = 'a'", "TABLE by_number ORDER BY 1")
             same("TABLE large", "TABLE stored", "TABLE over_copy", "TABLE highest", "SELECT * FROM above(1)")
+            same("SELECT reloptions FROM pg_class WHERE relname = 'large'")
             for name in "large", "copied":
                 refused(ana, f"TABLE {name}", "42501")
             equal({row[2] for row in rows(server, IMPORT)}, {"EXISTS", "SKIPPED"})

@@ -176,6 +176,7 @@ with postgres() as (source, options), Server(PROGRAM, f"{FOLDER}/server") as ser
         source.execute("CREATE TABLE memos AS SELECT 'plain' AS note, 'secret'::level AS level")
         name = load(server, "pg.memos", on_schema_change="follow")
         server.execute(f"CREATE POLICY hide ON {name} USING (level::text <> 'secret')")
+        server.execute(f"GRANT SELECT ON {name} TO ana")
         for change in "ADD VALUE 'draft' BEFORE 'open'", "RENAME VALUE 'open' TO 'public'":
             source.execute(f"ALTER TYPE level {change}")
             server.execute(f"REFRESH DATASET {name}")
@@ -191,6 +192,7 @@ with postgres() as (source, options), Server(PROGRAM, f"{FOLDER}/server") as ser
         lake = catalog(server, type="iceberg", uri=f"file://{FOLDER}/iceberg")
         name = load(server, f"{lake}.ns.t", on_schema_change="follow")
         server.execute(f'CREATE POLICY own ON {name} USING ((seen)."by" = current_user)')
+        server.execute(f"GRANT SELECT ON {name} TO ana")
         for old, new in ("by", "first_by"), ("to", "by"):
             with tables.load_table("ns.t").update_schema() as update:
                 update.rename_column(f"seen.{old}", new)

@@ -45,14 +45,17 @@ with postgres("wal_level=logical") as (source, _):
 
         @checked
         def private():
-            """a protected table and its copies are private, and up says that the others are not"""
-            for name in "payslips", "payslips_2026", "totals", "by_function":
+            """a protected table and its copies are private, and up says that the others need a grant too"""
+            for name in "payslips", "payslips_2026", "totals", "by_function", "firms":
                 refused(north, f"SELECT * FROM {name}", "42501")
+            server.execute("GRANT SELECT ON firms, names TO north")
+            server.execute("ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO PUBLIC")
+            server.execute("DROP DATASET labels; CREATE DATASET labels FROM source.labels")
             equal([count(north, name) for name in ("firms", "names", "labels")], [3, 3, 1])
             server.execute("CREATE POLICY own ON payslips USING (firm = current_user)")
             server.execute("GRANT SELECT ON payslips TO north")
             equal((count(north, "payslips"), count(server, "payslips")), (100, 400))
-            for text in "400 rows  READY (private)", "other datasets are open to all users", "7 of 8 datasets":
+            for text in "400 rows  READY (private)", "after GRANT SELECT", "7 of 8 datasets":
                 assert text in server.output(), server.output()
 
         @checked

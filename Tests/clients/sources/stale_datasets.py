@@ -46,7 +46,7 @@ with Server(program, f"{folder}/server") as server:
     source = catalog(server, type="parquet", uri=lake)
     name, other, admin = load(server, f"{source}.t"), load(server, f"{source}.other"), server.connect()
     server.execute(f"CREATE VIEW shown AS SELECT id FROM {name}")
-    server.execute("CREATE USER ana PASSWORD 'p'")
+    server.execute(f"CREATE USER ana PASSWORD 'p'; GRANT SELECT ON {name} TO ana")
     server.execute(f"CREATE POLICY few ON {name} TO ana USING (id > 0)")
     STALE = "leibrix.datasets WHERE stale_since IS NOT NULL"
 

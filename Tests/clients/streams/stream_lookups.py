@@ -97,7 +97,7 @@ with Server(PROGRAM, FOLDER) as server:
     def namesake():
         """a user's view does not read a table or a view that has taken the name of its dataset"""
         run(server, """CREATE USER kit PASSWORD 'p';\nCREATE SOURCE visits (shop bigint);
-            GRANT SELECT ON visits TO kit;\nCREATE TABLE closed AS SELECT 1::bigint AS id, 'secret' AS town""")
+            GRANT SELECT ON visits, shops TO kit;\nCREATE TABLE closed AS SELECT 1::bigint AS id, 'secret' AS town""")
         kit = server.connect("kit")
         kit.execute("CREATE MATERIALIZED VIEW visited AS SELECT town FROM visits JOIN shops ON id = shop")
         server.execute("DROP DATASET shops")
@@ -106,6 +106,7 @@ with Server(PROGRAM, FOLDER) as server:
             equal(refusal(kit, "TABLE visited").sqlstate, "42501")
             server.execute(f"DROP {kind} shops")
         replace_shops("fifth", "id,town\n1,Ayr\n")
+        server.execute("GRANT SELECT ON shops TO kit")
         until(kit, "TABLE visited", [("Ayr",)] * 3)
 
     @checked

@@ -196,6 +196,7 @@ with Server(*sys.argv[1:3]) as server:
         lakes.duckdb.sql(f"COPY (SELECT 1::bigint AS i, hash(1) AS h) TO '{lake}/t.parquet'")
         equal(across("REFRESH DATASET t", [REPEATABLE, count], count), 200_000)
         equal(admin.execute(count).fetchone(), (1,))
+        admin.execute("GRANT SELECT ON t TO app")
         for row, want in (2, "3"), (1, "2"):
             equal(outcome(message, app, [f"SELECT {TWO} FROM t WHERE i = {row}", FIRMS]), want)
         admin.execute("CREATE SOURCE clicks (n int)")

@@ -300,6 +300,7 @@ def streams():
     table("followed", None)
     table("written", None)
     run(admin, "CREATE STREAM changes AS TABLE followed; GRANT SELECT ON changes TO ana")
+    run(admin, "GRANT CREATE ON DATABASE leibrix TO ana")
     run(ana, """CREATE TABLE own_copy (id int PRIMARY KEY, owner text, n int); CREATE SCHEMA anas;
         CREATE SINK copier FROM followed INTO TABLE own_copy; CREATE VIEW plain AS TABLE followed;
         CREATE MATERIALIZED VIEW direct AS TABLE followed; CREATE MATERIALIZED VIEW anas.behind AS TABLE plain;

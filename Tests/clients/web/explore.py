@@ -281,7 +281,7 @@ with server, sync_playwright() as playwright:
         page.keyboard.press("Enter")
         tab.shows(f"Mobile {MARKUP}", "h1")
         settled(tab)
-        server.execute("""CREATE USER ana PASSWORD 'p';
+        server.execute("""CREATE USER ana PASSWORD 'p'; GRANT SELECT ON visits TO ana;
             CREATE POLICY own ON visits TO ana USING (country = 'Kenya'); ALTER USER admin PASSWORD 'p'""")
         other = Tab(browser, server, screenshots)
         other.fill({"User": "ana", "Password": "p"})

@@ -228,7 +228,7 @@ with server, sync_playwright() as playwright:
     @checked
     def _():
         """those statements are all allowed to an embedded page"""
-        server.execute("CREATE USER portal")
+        server.execute("CREATE USER portal; GRANT SELECT ON times, quakes TO portal")
         for name in "times", "quakes":
             Client(server)("POST", "/api/v1/saved-pages", {"name": name, "content": f"from={name}"})
             viewer = Client(server, token=issuer.token(sub="portal", leibrix_page=name))

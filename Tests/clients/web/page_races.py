@@ -48,6 +48,7 @@ class Administrator:
     def create(self):
         if self.kind == "DATASET":
             self.run("CREATE DATASET {name} FROM lake.bills WITH (header = true)", "REFRESH DATASET {name}")
+            self.run("GRANT SELECT ON {name} TO portal")
         else:
             self.run("CREATE TABLE {name} (customer int, note text)", "GRANT SELECT ON {name} TO portal")
             self.run("INSERT INTO {name} VALUES " + ", ".join(map(str, ROWS)))

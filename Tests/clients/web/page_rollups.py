@@ -117,7 +117,7 @@ with Server(program, folder, *site_flags(folder)) as server:
         session.execute("SET embed.page_trust = '[true, true]'")
         for _ in range(6):
             session.execute(tile("SELECT sum(secret * 11) FROM {t} WHERE {c}"))
-        server.execute("DROP POLICY own ON bills")
+        server.execute("DROP POLICY own ON bills; ALTER DATASET bills DISABLE ROW LEVEL SECURITY")
         teach('SELECT max("cost") FROM {t} WHERE {c}')
         assert "secret *" not in learned(), learned()
 

@@ -101,11 +101,12 @@ class Sequence:
         self.server.execute("DROP DATASET old")
 
     def drop_policy(self):
-        self.server.execute("DROP POLICY IF EXISTS own ON deals")
+        self.server.execute("DROP POLICY IF EXISTS own ON deals; ALTER DATASET deals DISABLE ROW LEVEL SECURITY")
 
     def protect(self):
         self.drop_policy()
         self.server.execute(f"CREATE POLICY own ON deals USING ({MINE})")
+        self.server.execute("ALTER DATASET deals ENABLE ROW LEVEL SECURITY")
 
     def read(self, page, customer):
         client = visitor(self.server, page, {"customer": customer} if page == "Locked" else None, customer=customer)

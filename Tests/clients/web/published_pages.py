@@ -51,7 +51,8 @@ def run(client, *statements):
 
 
 def add_dataset(admin, name, replace=""):
-    run(admin, f"CREATE {replace} DATASET {name} FROM lake.{name} WITH (header = true)", f"REFRESH DATASET {name}")
+    run(admin, f"CREATE {replace} DATASET {name} FROM lake.{name} WITH (header = true, private = false)")
+    run(admin, f"REFRESH DATASET {name}")
 
 
 def add_shop_tables(admin):
@@ -298,7 +299,7 @@ with Server(program, folder, *FLAGS_WITHOUT_ISSUER) as server:
         publish(admin, "Shop", locked=["order.customer"])
         run(admin, "CREATE POLICY every ON items USING (true)")
         assert "no role" in refusal(visitor(server, "Shop", {"order.customer": 7}), f"SELECT 1 FROM {LINES}")
-        run(admin, "DROP POLICY every ON items")
+        run(admin, "DROP POLICY every ON items", "ALTER DATASET items DISABLE ROW LEVEL SECURITY")
 
     @checked
     def _():

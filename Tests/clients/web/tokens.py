@@ -124,6 +124,7 @@ def policies(server):
     """a row policy follows each token's claims and roles, in every protocol"""
     for sql in [
         *parquet_lake(f"{folder}/lake").split(";"),
+        "GRANT SELECT ON t TO PUBLIC",
         "CREATE POLICY own ON t USING (i < (current_setting('request.jwt.claims', true)::json ->> 'below')::int)",
         "CREATE POLICY more ON t TO readers USING (i < 100)",
     ]:

@@ -113,6 +113,7 @@ with Server(program, folder) as server:
         equal(listing["files"], [{"name": "my cities.csv", "bytes": len(CSV)}])
         acme.rows(f"CREATE CATALOG up WITH (type = 'files', uri = '{listing['folder']}/my cities.csv')")
         acme.rows('CREATE DATASET cities FROM up."my cities"')
+        acme.rows("GRANT SELECT ON cities TO PUBLIC")
         acme.rows("REFRESH DATASET cities")
         equal(ana.rows("SELECT count(*), max(id) FROM cities"), [[1000, 999]])
         upload(acme, "my cities.csv", b"id,city\n1,a\n", 409)

@@ -76,7 +76,7 @@ package struct LocalRights {
             let overloads: [String] = permission.name.flatMap { signatures[$0] } ?? []
             return overloads.map { "REVOKE EXECUTE ON FUNCTION \(name)(\($0)) FROM \(role) CASCADE" }
         case .usage: return ["REVOKE USAGE ON SCHEMA \(last) FROM \(role) CASCADE"]
-        case .creation: return ["REVOKE CREATE ON SCHEMA \(last) FROM \(role) CASCADE"]
+        case .creation: return AccessScript.creationRights.reversed().map { "REVOKE \($0) FROM \(role) CASCADE" }
         case .membership: return ["REVOKE \(last) FROM \(role)"]
         case .login: return ["ALTER ROLE \(role) NOLOGIN"]
         case .exemption: return []

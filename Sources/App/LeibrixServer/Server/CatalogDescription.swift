@@ -162,8 +162,12 @@ final class CatalogDescription: SessionSignals {
                 schema: table.schema, name: table.name, kind: .view, columns: table.columns.map { .init($0.name, $0.type) })
         }
         let isHome = tenant == TenantRecord.defaultName
-        let roles = principals.users.filter { isHome || $0.tenant == tenant }.map {
-            CatalogSnapshot.Role(name: $0.name, isSuperuser: $0.isAdministrator, mayLogIn: $0.mayLogIn, memberOf: $0.memberOf)
+        let roles = principals.users.filter { isHome || $0.tenant == tenant }.map { user in
+            var role = CatalogSnapshot.Role(
+                name: user.name, isSuperuser: user.isAdministrator, mayLogIn: user.mayLogIn, memberOf: user.memberOf)
+            // Every user of this tenant can read them.
+            if user.tenant == tenant { role.settings = user.settings }
+            return role
         }
         let described = TableDescription(catalog)
         var snapshot = CatalogSnapshot(
@@ -173,6 +177,10 @@ final class CatalogDescription: SessionSignals {
             roles: roles)
         snapshot.databases = [SQLServerConfiguration.firstDatabase: UserRecord.adminName]
         for database in principals.tenant(tenant)?.databases ?? [] { snapshot.databases[database.name] = database.owner }
+        for name in snapshot.databases.keys {
+            snapshot.databasePrivileges[name] = principals.tenant(tenant)?[privilegesOnDatabase: name]
+        }
+        snapshot.databaseDefaults = catalog.schema(TableCatalog.publicSchema)?.databaseDefaults ?? []
         snapshot.schemaAccess = described.schemaAccess
         let names = Set(snapshot.relations.filter { $0.schema == TableCatalog.publicSchema }.map(\.name))
         snapshot.assignableColumns = { described.assignableColumns(schema: $0, view: $1) }
@@ -227,6 +235,11 @@ final class CatalogDescription: SessionSignals {
         var live = LiveState(
             settings: { [self] in settings }, activity: { [self] in activity }, locks: { [self] in locks })
         live.databaseBytes = { [self] name in databaseBytes.withLock { $0 }?.call(name) }
+        live.reader = { [self] in
+            sql.withLock { $0 }?.scanningUser.map {
+                CatalogReader(roles: $0.roles, isSuperuser: $0.isAdministrator, temporarySchema: $0.temporarySchema)
+            }
+        }
         return live
     }
 

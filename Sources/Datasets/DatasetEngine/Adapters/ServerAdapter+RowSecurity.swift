@@ -26,7 +26,7 @@ struct SourceProtection: Sendable {
     /// Closes a new dataset, unless its options say who reads it.
     func apply(to spec: inout DatasetSpec, options: [SpecOption]) {
         guard isPrivate, !options.contains(where: { $0.name.lowercased() == "private" }) else { return }
-        spec.access.revoked.insert(PrivilegeGrant.everybody)
+        spec.access.makePrivate()
     }
 
     /// Throws a warning, which makes an import skip the relation.

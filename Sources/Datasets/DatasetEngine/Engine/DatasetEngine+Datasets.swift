@@ -35,6 +35,7 @@ extension DatasetEngine {
         complete.acceptsFilteredRows = asked.acceptsFilteredRows
         complete.dependsOnRowsOnly = dependsOnRowsOnly
         found.protection.apply(to: &complete, options: options)
+        complete.setFirstReaders(by: options)
         complete.selection.widensColumns = asked.selection.widensColumns
         let id: Int64 = try await reserveID(tenant: tenant)
         // A dataset that was renamed or replaced may have kept this key.

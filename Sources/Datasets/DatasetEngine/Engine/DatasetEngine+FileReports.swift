@@ -54,12 +54,7 @@ extension DatasetEngine {
     }
 
     private static func row(_ note: FileNote, of spec: DatasetSpec) -> [Value] {
-        var note = note
-        // Cells are not for those whom a policy or a grant keeps from the rows.
-        if note.value != nil, spec.access.filtersRows || !spec.access.revoked.isEmpty {
-            (note.value, note.option) = (nil, nil)
-        }
-        return [
+        [
             .string(spec.tenant), .string(spec.qualifiedName.description), .string(note.kind.rawValue),
             .optional(note.file), .optional(note.line.map { Int64($0) }), .optional(note.column),
             .string(note.message + (note.value.map { ": '\($0)'" } ?? "")), .optional(note.option),

@@ -6,6 +6,7 @@
 // An error message may show a value, so nothing of the user's that can fail may run on a hidden row. The optimizer
 // moves no condition that can throw below a projection; GuardRowPolicies makes sure that it knows all that can.
 #include "row_policies.hpp"
+#include "Plugins/DuckDBScan/connection.hpp"
 #include "Plugins/DuckDBScan/named.hpp"
 #include "../preparation.hpp"
 #include "../views.hpp"
@@ -16,6 +17,7 @@
 #include "passes.hpp"
 
 #include "duckdb/function/cast_rules.hpp"
+#include "duckdb/main/prepared_statement_data.hpp"
 #include "duckdb/parser/expression/columnref_expression.hpp"
 #include "duckdb/parser/expression/constant_expression.hpp"
 #include "duckdb/parser/keyword_helper.hpp"
@@ -40,6 +42,8 @@ using namespace duckdb;
 namespace {
 
 constexpr const char *POLICY = "lbx_policy";
+// ExplainHandler.noStatisticsMark
+constexpr const char *NO_STATISTICS = "/* no statistics */";
 
 struct RowPolicies final : ClientContextState {
 	static shared_ptr<RowPolicies> Of(ClientContext &context) {
@@ -75,6 +79,19 @@ struct RowPolicies final : ClientContextState {
 	}
 
 	bool Restricts(const string &key) const { return guards_all || conditions.count(key); }
+
+	// The optimizer derives conditions from the ranges of columns, which cover the rows that a policy or a view hides.
+	// So a plan that is shown to such a reader is made again without them. DialectState::QueryEnd clears the flag.
+	RebindQueryInfo OnExecutePrepared(ClientContext &context, PreparedStatementCallbackInfo &info,
+	                                  RebindQueryInfo) override {
+		auto &statement = info.prepared_statement.unbound_statement;
+		if (!statement || statement->type != StatementType::EXPLAIN_STATEMENT ||
+		    !StringUtil::Contains(statement->query, NO_STATISTICS)) {
+			return RebindQueryInfo::DO_NOT_REBIND;
+		}
+		ConnectionState::Of(context)->hides_statistics = true;
+		return RebindQueryInfo::ATTEMPT_TO_REBIND;
+	}
 
 	bool guards_all = false, has_trusted_sql = false, has_published_keys = false, has_published_measures = false;
 	string trusted_views;

@@ -1,5 +1,5 @@
-// has_…_privilege and pg_has_role. Tables, views, sequences and schemas have privileges of their own; datasets are read by everybody
-// who has a session, and written by no one. Without a user they are asked for the session's, whom the rewriter puts in front.
+// has_…_privilege and pg_has_role. Relations, functions, schemas and databases have privileges of their own.
+// Without a user they are asked for the session's, whom the rewriter puts in front.
 internal import Base
 internal import Catalog
 internal import Columnar
@@ -162,6 +162,13 @@ extension CatalogFunctions {
                 return model.allows(word, mayGrant: mayGrant, onSchema: name, to: role)
             }
             return model.schemas.first { $0.oid == object.number }.map { model.allows(word, mayGrant: mayGrant, onSchema: $0.name, to: role) } ?? false
+        case "database" where word == "CREATE":
+            let named = model.databases.first {
+                object == .string($0.name) || object == model.oid(model.databaseOID($0.name))
+            }
+            // Any other name is an alias of the session's database.
+            return model.allowsCreating(
+                mayGrant: mayGrant, inDatabase: named?.name ?? model.snapshot.database, to: role)
         case "function":
             let oid = if case .string(let name) = object { model.function(named: name)?.oid } else { object.number }
             guard let function = model.snapshot.functions.first(where: { $0.id.rawValue == oid }), let grants = function.privileges else { fallthrough }

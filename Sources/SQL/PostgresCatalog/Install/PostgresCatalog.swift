@@ -119,7 +119,8 @@ public final class PostgresCatalog: Sendable {
         }
         return TableShape.all.filter { !Self.liveRelations.contains($0.name) }.map { shape in
             let columns = shape.columns.map { RelationColumn($0.name, $0.type, notNull: $0.isNotNull) }
-            return .virtual(schema: shape.schema, name: shape.nameOfRows, columns: columns, fixed: fixed(shape)) { () throws(LeibrixError) in model().changingRows(shape)
+            return .virtual(schema: shape.schema, name: shape.nameOfRows, columns: columns, fixed: fixed(shape)) {
+                [self] () throws(LeibrixError) in rows(shape, model())
             }
         }
     }
@@ -137,18 +138,31 @@ public final class PostgresCatalog: Sendable {
         return drafts.withLock { $0 }.last { $0.snapshot().defines(oid) }?.model() ?? published
     }
 
-    /// Changes with the model.
-    private var generation: @Sendable () -> UInt64 {
-        { [self] in version() &* 4_096 &+ current.withLock { $0.installs } }
+    private func reader(of shape: TableShape) -> CatalogReader? {
+        shape.schema == "information_schema" ? live.reader() : nil
+    }
+
+    private func rows(_ shape: TableShape, _ model: PostgresModel) -> [[Value]] {
+        reader(of: shape).map { model.visibleRows(shape, to: $0) } ?? model.changingRows(shape)
+    }
+
+    /// Changes with the model, and with a reader who may see other rows.
+    private func generation(of shape: TableShape) -> @Sendable () -> UInt64 {
+        { [self] in
+            var hasher = Hasher()
+            hasher.combine([version(), current.withLock { $0.installs }])
+            hasher.combine(reader(of: shape))
+            return UInt64(truncatingIfNeeded: hasher.finalize())
+        }
     }
 
     private var changes: [RelationChange] {
         TableShape.all.map { shape in
             let columns = shape.columns.map { RelationColumn($0.name, $0.type, notNull: $0.isNotNull) }
-            let version = Self.liveRelations.contains(shape.name) ? nil : generation
+            let version = Self.liveRelations.contains(shape.name) ? nil : generation(of: shape)
             return .virtual(schema: shape.schema, name: shape.nameOfRows, columns: columns, version: version, fixed: fixed(shape)) { [self] () throws(LeibrixError) in
                 let model = model
-                return liveRows(shape, live, model) ?? model.changingRows(shape)
+                return liveRows(shape, live, model) ?? rows(shape, model)
             }
         } + [keywords]
     }

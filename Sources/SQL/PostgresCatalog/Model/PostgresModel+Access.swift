@@ -40,6 +40,8 @@ extension CatalogSnapshot {
         package var policies: [String: Policy] = [:]
         /// By column: the roles that may read it, but not the whole relation.
         package var columnReaders: [String: [String]] = [:]
+        /// A dataset has no privilege but SELECT.
+        package var isDataset: Bool = false
 
         package init() {}
 
@@ -103,7 +105,8 @@ extension PostgresModel {
 
     /// information_schema.column_privileges: what is granted on the relation, and on each column.
     func columnPrivilegeRows(_ shape: TableShape, _ relation: DescribedRelation) -> [[Value]] {
-        let (owner, kinds) = (relation.owner ?? snapshot.owner, [TablePrivilege.insert, .select, .update, .references])
+        let owner: String = relation.owner ?? snapshot.owner
+        let kinds: [TablePrivilege] = relation.rules.isDataset ? [.select] : [.insert, .select, .update, .references]
         let own = PrivilegeGrant(grantee: owner, privileges: Set(kinds), grantable: Set(kinds), grantor: owner)
         let open = PrivilegeGrant(grantee: PrivilegeGrant.everybody, privileges: [.select], grantor: owner)
         let whole = relation.privileges.map { [own] + $0.filter { $0.grantee != owner } } ?? [open]

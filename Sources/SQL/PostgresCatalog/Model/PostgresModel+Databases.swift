@@ -9,6 +9,7 @@ extension PostgresModel {
         case "pg_roles": roles.map { roleRow(shape, $0) }
         case "pg_authid": roles.map { authenticationRow(shape, $0) }
         case "pg_auth_members": memberRows(shape)
+        case "pg_db_role_setting": roles.compactMap { settingsRow(shape, $0) }
         case "pg_user": roles.filter(\.mayLogIn).map { userRow(shape, $0) }
         case "pg_shadow": roles.filter(\.mayLogIn).map { userRow(shape, $0) }
         default: nil
@@ -27,7 +28,7 @@ extension PostgresModel {
         return shape.row([
             "oid": oid(databaseOID(name)), "datname": .string(name), "datdba": oid(role?.oid ?? SystemOID.owner), "encoding": 6,
             "datlocprovider": "c", "datallowconn": true, "datconnlimit": -1, "dattablespace": oid(SystemOID.defaultTablespace),
-            "datcollate": "C", "datctype": "C",
+            "datcollate": "C", "datctype": "C", "datacl": accessList(ofDatabase: name, owner: owner),
         ])
     }
 
@@ -42,7 +43,22 @@ extension PostgresModel {
             "rolname": .string(role.name), "rolsuper": .boolean(role.isSuperuser), "rolinherit": true,
             "rolcreaterole": .boolean(role.isSuperuser), "rolcreatedb": .boolean(role.isSuperuser), "rolcanlogin": .boolean(role.mayLogIn), "rolreplication": false,
             "rolconnlimit": -1, "rolpassword": "********", "rolbypassrls": .boolean(role.isSuperuser), "oid": oid(role.oid),
+            "rolconfig": settings(of: role),
         ])
+    }
+
+    /// ALTER ROLE … SET, each as name=value; NULL for none.
+    private func settings(of role: DescribedRole) -> Value {
+        guard let settings = snapshot.roles.first(where: { $0.name == role.name })?.settings, !settings.isEmpty else {
+            return .null
+        }
+        return .list(settings.sorted(by: <).map { .string("\($0)=\($1)") })
+    }
+
+    private func settingsRow(_ shape: TableShape, _ role: DescribedRole) -> [Value]? {
+        let settings: Value = settings(of: role)
+        return settings.isNull
+            ? nil : shape.row(["setdatabase": oid(0), "setrole": oid(role.oid), "setconfig": settings])
     }
 
     /// Without the stored password: nobody reads that by SQL.
@@ -67,6 +83,7 @@ extension PostgresModel {
         shape.row([
             "usename": .string(role.name), "usesysid": oid(role.oid), "usecreatedb": .boolean(role.isSuperuser), "usesuper": .boolean(role.isSuperuser),
             "userepl": false, "usebypassrls": .boolean(role.isSuperuser), "passwd": shape.name == "pg_user" ? "********" : .null,
+            "useconfig": settings(of: role),
         ])
     }
 }

@@ -4,24 +4,32 @@ internal import Columnar
 
 extension PostgresModel {
     /// Rows of the relations of information_schema; those without a case have none.
-    func informationRows(_ shape: TableShape) -> [[Value]] {
-        switch shape.name {
+    func informationRows(_ shape: TableShape, _ visible: VisibleObjects) -> [[Value]] {
+        let relations: [DescribedRelation] = visible.relations
+        return switch shape.name {
         case "information_schema_catalog_name": [shape.row(["catalog_name": catalog])]
-        case "schemata": schemas.map { schemaRow(shape, $0.name) }
+        case "schemata": visible.schemas.map { schemaRow(shape, $0) }
         case "tables": relations.filter(\.isReadable).map { tableRow(shape, $0) }
         case "columns": relations.filter(\.isReadable).flatMap { columnRows(shape, $0) }
         case "views": relations.filter { $0.kind == "v" }.map { viewRow(shape, $0) }
         case "table_privileges", "role_table_grants": relations.filter { !$0.isSystem && $0.isReadable }.flatMap { privilegeRows(shape, $0) }
         case "column_privileges", "role_column_grants": relations.filter { !$0.isSystem && $0.isReadable }.flatMap { columnPrivilegeRows(shape, $0) }
-        case "enabled_roles": roles.map { shape.row(["role_name": .string($0.name)]) }
+        case "enabled_roles": visible.roles.map { shape.row(["role_name": .string($0)]) }
         case "character_sets": [characterSetRow(shape)]
         case "collations": ["default", "C", "POSIX"].map { collationRow(shape, $0) }
         case "collation_character_set_applicability": ["default", "C", "POSIX"].map { applicabilityRow(shape, $0) }
-        case "routines": (SupportFunctions.all + functions).map { routineRow(shape, $0) } + snapshot.functions.map { routineRow(shape, own: $0) }
-        case "parameters": (SupportFunctions.all + functions).flatMap { parameterRows(shape, $0) } + snapshot.functions.flatMap { parameterRows(shape, own: $0) }
-        case "triggers": triggers.flatMap { standardRows(shape, $0) }
-        case "table_constraints", "check_constraints", "constraint_column_usage": notNullRows(shape) + constraintRows(shape)
-        case "key_column_usage", "referential_constraints": constraintRows(shape)
+        case "routines":
+            (SupportFunctions.all + functions).map { routineRow(shape, $0) }
+                + visible.functions.map { routineRow(shape, own: $0) }
+        case "parameters":
+            (SupportFunctions.all + functions).flatMap { parameterRows(shape, $0) }
+                + visible.functions.flatMap { parameterRows(shape, own: $0) }
+        case "triggers":
+            triggers.filter { trigger in relations.contains { $0.oid == trigger.relation.oid } }
+                .flatMap { standardRows(shape, $0) }
+        case "table_constraints", "check_constraints", "constraint_column_usage":
+            notNullRows(shape, relations) + constraintRows(shape, relations)
+        case "key_column_usage", "referential_constraints": constraintRows(shape, relations)
         case "sequences": relations.compactMap { sequenceRow(shape, $0) }
         case "domains": Domain.all.map { domainRow(shape, $0) }
         default: sqlRows(shape) ?? []
@@ -91,11 +99,13 @@ extension PostgresModel {
         ])
     }
 
-    /// Everybody reads what is not a table; a table's owner does everything.
+    /// An owner has all privileges that there are on its relation.
     private func privilegeRows(_ shape: TableShape, _ relation: DescribedRelation) -> [[Value]] {
         guard let grants = relation.privileges else { return [privilegeRow(shape, relation, grantee: "PUBLIC", "SELECT", grantable: false)] }
         let owner = relation.owner ?? snapshot.owner
-        let own = TablePrivilege.ofTables.map { privilegeRow(shape, relation, grantee: owner, $0.rawValue.uppercased(), grantable: true) }
+        let own = (relation.rules.isDataset ? [.select] : TablePrivilege.ofTables).map {
+            privilegeRow(shape, relation, grantee: owner, $0.rawValue.uppercased(), grantable: true)
+        }
         return own
             + grants.flatMap { grant in
                 TablePrivilege.ofTables.filter(grant.privileges.contains).map { privilege in
@@ -176,7 +186,7 @@ extension PostgresModel {
     }
 
     /// NOT NULL is a check constraint in the standard's eyes. Columns that a view does not have are left out.
-    private func notNullRows(_ shape: TableShape) -> [[Value]] {
+    private func notNullRows(_ shape: TableShape, _ relations: [DescribedRelation]) -> [[Value]] {
         relations.filter { !$0.isSystem && $0.isReadable }.flatMap { relation in
             relation.columns.enumerated().filter { $0.element.isNotNull }.map { index, column in
                 let name = Value.string("\(relation.schemaOID)_\(relation.oid)_\(index + 1)_not_null")

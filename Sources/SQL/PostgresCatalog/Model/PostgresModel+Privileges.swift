@@ -31,12 +31,34 @@ extension PostgresModel {
         }
     }
 
+    /// The database's defaults replace what owners have, so their lists name the owner.
+    func databaseDefaultRows(_ shape: TableShape) -> [[Value]] {
+        snapshot.databaseDefaults.map { entry in
+            shape.row([
+                "oid": oid(SystemOID.derived("defaults", "", entry.creator, entry.kind.rawValue)),
+                "defaclrole": oid(role(named: entry.creator)?.oid ?? SystemOID.owner), "defaclnamespace": oid(0),
+                "defaclobjtype": .string(entry.kind.rawValue),
+                "defaclacl": accessList(entry.creator, entry.grants, entry.kind.privileges, isAlways: true),
+            ])
+        }
+    }
+
+    /// pg_database.datacl. Everybody may connect and create temporary tables.
+    func accessList(ofDatabase name: String, owner: String) -> Value {
+        guard case .list(let items) = accessList(owner, snapshot.databasePrivileges[name], [.create]) else {
+            return .null
+        }
+        let quoted: String = SQLName.quoted(owner)
+        return .list([.string("=Tc/\(quoted)"), .string("\(quoted)=CTc/\(quoted)")] + items.dropFirst())
+    }
+
     func role(named name: String) -> DescribedRole? { roles.first { $0.name == name } }
 
     /// Whether a role may do something with a relation.
     func allows(_ word: String, mayGrant: Bool, on relation: DescribedRelation, to role: DescribedRole) -> Bool {
         guard let privilege = TablePrivilege(rawValue: word.lowercased()) else { return false }
         if relation.isSystem || relation.privileges == nil { return privilege == .select && !mayGrant }
+        if relation.rules.isDataset, privilege != .select { return false }
         return allows(privilege, mayGrant, relation.owner, relation.privileges ?? [], role)
     }
 
@@ -47,7 +69,11 @@ extension PostgresModel {
         return allows(privilege, mayGrant, access.owner, access.privileges, role)
     }
 
-    private func allows(
+    func allowsCreating(mayGrant: Bool, inDatabase name: String, to role: DescribedRole) -> Bool {
+        allows(.create, mayGrant, snapshot.databases[name], snapshot.databasePrivileges[name] ?? [], role)
+    }
+
+    func allows(
         _ privilege: TablePrivilege, _ mayGrant: Bool, _ owner: String?, _ grants: [PrivilegeGrant], _ role: DescribedRole
     ) -> Bool {
         if role.isSuperuser || role.roles.contains(owner ?? snapshot.owner) { return true }

@@ -9,7 +9,8 @@ extension PostgresModel {
         case "pg_class": classRows(shape)
         case "pg_attribute": relations.flatMap { attributeRows(shape, $0) }
         case "pg_namespace": schemas.map { schemaRow(shape, $0.oid, $0.name) }
-        case "pg_default_acl": schemas.flatMap { defaultAccessRows(shape, $0.oid, $0.name) }
+        case "pg_default_acl":
+            databaseDefaultRows(shape) + schemas.flatMap { defaultAccessRows(shape, $0.oid, $0.name) }
         case "pg_description": descriptionRows(shape) + routineCommentRows(shape) + triggerCommentRows(shape) + schemaCommentRows(shape)
         case "pg_trigger": triggers.map { triggerRow(shape, $0) }
         case "pg_policy", "pg_policies": policyRows(shape)

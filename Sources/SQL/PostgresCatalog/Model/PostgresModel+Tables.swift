@@ -137,7 +137,7 @@ extension PostgresModel {
         ])
     }
 
-    func constraintRows(_ shape: TableShape) -> [[Value]] {
+    func constraintRows(_ shape: TableShape, _ relations: [DescribedRelation]) -> [[Value]] {
         relations.flatMap { relation in relation.constraints.flatMap { constraintRows(shape, relation, $0) } }
     }
 

@@ -155,7 +155,7 @@ public final class PostgresModel: Sendable {
     func rows(_ shape: TableShape) -> [[Value]] {
         let key = "\(shape.schema).\(shape.name)"
         if let known = cache.withLock({ $0[key] }) { return known }
-        let made = shape.schema == "pg_catalog" ? catalogRows(shape) : informationRows(shape)
+        let made = shape.schema == "pg_catalog" ? catalogRows(shape) : informationRows(shape, VisibleObjects(self))
         cache.withLock { $0[key] = made }
         return made
     }

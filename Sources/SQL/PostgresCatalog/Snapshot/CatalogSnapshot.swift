@@ -25,6 +25,10 @@ public struct CatalogSnapshot: Sendable {
     public var types: [TypeDefinition] = []
     /// Users' functions and procedures.
     public var functions: [FunctionDefinition] = []
+    /// GRANT CREATE ON DATABASE, by the database's name.
+    package var databasePrivileges: [String: [PrivilegeGrant]] = [:]
+    /// ALTER DEFAULT PRIVILEGES without IN SCHEMA.
+    package var databaseDefaults: [DefaultPrivileges] = []
 
     public struct Access: Sendable, Hashable {
         public var owner: String
@@ -282,6 +286,8 @@ public struct CatalogSnapshot: Sendable {
         public var mayLogIn: Bool
         /// Roles that it is a member of, directly.
         public var memberOf: Set<String>
+        /// ALTER ROLE … SET
+        package var settings: [String: String] = [:]
         public init(name: String, isSuperuser: Bool, mayLogIn: Bool = true, memberOf: Set<String> = []) {
             self.name = name
             self.isSuperuser = isSuperuser
@@ -369,6 +375,8 @@ public struct LiveState: Sendable {
     public var locks: @Sendable () -> [Lock]
     /// The size of one of the tenant's databases; nil while it is not served. May block.
     public var databaseBytes: @Sendable (String) -> Int64? = { _ in nil }
+    /// Whose statement scans a relation of information_schema at this moment; nil for no restriction.
+    package var reader: @Sendable () -> CatalogReader? = { nil }
     public init(
         settings: @escaping @Sendable () -> [Setting], activity: @escaping @Sendable () -> [Activity], locks: @escaping @Sendable () -> [Lock] = { [] }
     ) {

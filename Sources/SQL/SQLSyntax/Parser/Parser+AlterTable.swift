@@ -9,7 +9,7 @@ extension Parser {
         var actions: [AlterTableAction] = []
         if let action = try commonAction() {
             actions.append(action)
-        } else if let action = try invokerAction() {
+        } else if let action = try securityAction() {
             actions.append(action)
         } else if accept("rename") {
             actions.append(try renamePart())
@@ -29,8 +29,8 @@ extension Parser {
             action = common
         } else if kind == .view, accept("rename") {
             action = try renamePart()
-        } else if kind == .view, !isMaterialized, let invoker = try invokerAction() {
-            action = invoker
+        } else if kind == .view, !isMaterialized, let security = try securityAction() {
+            action = security
         } else if kind == .index, accept("set") || accept("reset") {
             try storageParameters()
             action = .storage
@@ -41,15 +41,19 @@ extension Parser {
         return .alter(AlterTable(kind: kind, name: name, ifExists: exists, actions: [action], isMaterialized: isMaterialized))
     }
 
-    private mutating func invokerAction() throws(LeibrixError) -> AlterTableAction? {
-        let (isSet, start): (Bool, Int) = (isAt("set"), position)
-        guard isSet || isAt("reset"), text.isWord(token(after: 2), "security_invoker") else { return nil }
+    private mutating func securityAction() throws(LeibrixError) -> AlterTableAction? {
+        let (isSet, names): (Bool, [String]) = (isAt("set"), ["security_invoker", "security_barrier"])
+        guard isSet || isAt("reset"), names.contains(where: { text.isWord(token(after: 2), $0) }) else { return nil }
         advance()
-        let given: [StatementOption] = try options()
-        guard given.count == 1 else {
-            throw refusal(of: "this option of a view", "Set security_invoker alone.", at: start)
+        var flags: [String: Bool] = [:]
+        for option in try options() {
+            guard names.contains(option.name.name) else {
+                throw refusal(
+                    of: "this option of a view", "Set security_invoker or security_barrier.", at: option.name.position)
+            }
+            flags[option.name.name] = isSet ? try viewFlag(option) : false
         }
-        return .setInvoker(isSet ? try viewFlag(given[0]) : false)
+        return .setSecurity(isInvoker: flags["security_invoker"], isBarrier: flags["security_barrier"])
     }
 
     /// RENAME TO, SET SCHEMA and OWNER TO, which all relations have.

@@ -6,7 +6,7 @@ extension Parser {
         try grant(verb) { (parser, words) throws(LeibrixError) in try parser.grantedObjects(words) }
     }
 
-    /// [FOR ROLE names] IN SCHEMA names GRANT … ON TABLES TO …
+    /// [FOR ROLE names] [IN SCHEMA names] GRANT … ON TABLES TO …
     mutating func defaultPrivileges() throws(LeibrixError) -> AdministrationStatement {
         var (creators, schemas): ([Identifier], [Identifier]) = ([], [])
         while isAt("for") || isAt("in") {
@@ -18,7 +18,6 @@ extension Parser {
                 repeat { creators.append(try identifier("a user")) } while accept(.comma)
             }
         }
-        guard !schemas.isEmpty else { throw refusal(of: "ALTER DEFAULT PRIVILEGES for all schemas", "Name them: IN SCHEMA public.", at: position) }
         let statement = try grant(try expectOne(of: ["grant", "revoke"])) { [creators, schemas] (parser, words) throws(LeibrixError) in
             .defaults(words, kind: try parser.expectOne(of: ["tables", "sequences", "functions", "routines"]), creators: creators, schemas: schemas)
         }

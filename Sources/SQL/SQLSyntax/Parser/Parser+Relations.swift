@@ -50,13 +50,14 @@ extension Parser {
             for option in try options() {
                 switch (option.name.name, option.value) {
                 case ("security_invoker", _): view.isInvoker = try viewFlag(option)
+                case ("security_barrier", _): view.isBarrier = try viewFlag(option)
                 case ("check_option", .word(let word)) where ["local", "cascaded"].contains(word),
                     ("check_option", .string(let word)) where ["local", "cascaded"].contains(word):
                     view.checkOption = word
                 default:
                     throw refusal(
                         of: "this option of a view",
-                        "There are security_invoker, and check_option = local or cascaded.",
+                        "There are security_invoker, security_barrier, and check_option = local or cascaded.",
                         at: option.name.position)
                 }
             }

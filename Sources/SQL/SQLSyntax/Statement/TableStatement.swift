@@ -144,8 +144,8 @@ public enum AlterTableAction: Sendable, Hashable {
     /// SET (retain = …, time_column = …), and RESET of either.
     case setRetention([StatementOption])
     case resetRetention
-    /// A view's SET or RESET (security_invoker).
-    case setInvoker(Bool)
+    /// A view's SET or RESET of security_invoker and security_barrier; nil for one that is not named.
+    case setSecurity(isInvoker: Bool?, isBarrier: Bool?)
     /// SET (fillfactor = …), RESET (…), CLUSTER ON and the like, which have no meaning here.
     case storage
 }
@@ -259,6 +259,7 @@ public struct CreateView: Sendable, Hashable {
     public var checkOption: String?
     public var isRecursive = false
     public var isInvoker: Bool = false
+    public var isBarrier: Bool = false
 
     public init(name: ObjectName, columns: [Identifier] = [], orReplace: Bool = false, isTemporary: Bool = false, query: Range<Int>) {
         (self.name, self.columns, self.orReplace, self.isTemporary, self.query) = (name, columns, orReplace, isTemporary, query)

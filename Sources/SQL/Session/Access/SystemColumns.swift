@@ -49,7 +49,7 @@ struct SystemColumns: Sendable {
                 dropped_bytes damaged_objects
                 """,
             administrators: "error"),
-        "assignments": .init(all: "tenant dataset worker serving period range_start range_end"),
+        "assignments": .init(.dataset, all: "tenant dataset worker serving", owner: "period range_start range_end"),
         "audit": .init(administrators: "time event tenant user role protocol host statement error"),
         "catalogs": .init(all: "tenant catalog type", administrators: "uri options"),
         "checkpoints": .init(
@@ -66,11 +66,8 @@ struct SystemColumns: Sendable {
             owner: "reason"),
         "epochs": .init(
             .dataset,
-            all: """
-                tenant dataset epoch_id state rows bytes snapshot_id version range_start range_end min_time max_time
-                created_at ready_at resident score
-                """,
-            owner: "reason dimension_values"),
+            all: "tenant dataset state snapshot_id version created_at ready_at resident score",
+            owner: "epoch_id rows bytes range_start range_end min_time max_time reason dimension_values"),
         "file_notes": .init(.dataset, all: "tenant dataset kind", owner: "file line column_name message option"),
         "grants": .init(all: "tenant dataset role by_default granted columns"),
         "homes": .init(all: "tenant state worker standby term database task moving_to"),
@@ -145,8 +142,8 @@ struct SystemColumns: Sendable {
                 """,
             owner: "error dead_letters"),
         "stream_tasks": .init(
-            .role, all: "tenant source task worker standby term placement state rows lag watermark bad_records owner",
-            owner: "error"),
+            .role, all: "tenant source task worker standby term placement state rows lag bad_records owner",
+            owner: "error watermark"),
         "stored_subqueries": .init(
             all: "id state hits saved_ms spent_ms unread_ms",
             administrators: """
@@ -155,10 +152,10 @@ struct SystemColumns: Sendable {
         "streams": .init(
             .role,
             all: """
-                tenant stream kind columns reads changes epoch oldest_epoch watermark rows query state table_commit
+                tenant stream kind columns reads changes epoch oldest_epoch rows query state table_commit
                 table_lag_bytes owner created_at dropped_rows
                 """,
-            owner: "error"),
+            owner: "error watermark"),
         "tables": .init(
             all: """
                 schema table table_id rows row_groups encoded_row_groups versions ended_versions bytes writers

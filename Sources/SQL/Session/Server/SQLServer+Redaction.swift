@@ -17,6 +17,14 @@ extension SQLServer {
         return redacted
     }
 
+    /// The user whose statement scans a system relation; nil outside a scan. A connection without a session has no roles.
+    package var scanningUser: (roles: Set<String>, isAdministrator: Bool, temporarySchema: String?)? {
+        guard let number = ScanningSession.number else { return nil }
+        guard let context = registry.session(number: number)?.context else { return ([], false, nil) }
+        let temporary: String? = context.work.hasTemporary ? context.names.temporarySchema : nil
+        return (context.privileges.roles, context.user.isAdministrator, temporary)
+    }
+
     /// leibrix.visibility: the declaration of each column of these tables, and of its own.
     package static func visibilityTable(of tables: [SystemTable]) -> SystemTable {
         let columns = ["relation", "column", "visible_to"].map { DataType.Field($0, .varchar) }
@@ -74,7 +82,13 @@ extension SQLSession {
                 (try? privileges.requireWhole($0.spec, for: "")) != nil
             }
             let names = Set(readable.flatMap { [$0.spec.name, $0.spec.qualifiedName.description] })
-            return { text("tenant", $0) == tenant && names.contains(text("dataset", $0) ?? "") }
+            let all: Set<String> = Set(context.datasetDirectory.all.map(\.spec.qualifiedName.description))
+            return { row in
+                let label: String = text("dataset", row) ?? ""
+                // A shard has its dataset's name and a suffix.
+                let end: String.Index? = all.contains(label) ? nil : label.lastIndex(of: "#")
+                return text("tenant", row) == tenant && names.contains(String(label[..<(end ?? label.endIndex)]))
+            }
         }
     }
 }

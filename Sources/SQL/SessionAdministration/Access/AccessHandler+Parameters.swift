@@ -22,7 +22,6 @@ extension AccessHandler {
                 .permissionDenied, "permission denied for parameter \(parameter.name)",
                 hint: "Ask an administrator: SHOW USERS lists them.")
         }
-        try context.refuseReadOnly(tag)
         try handler.requireOwnTenant(statement)
         let names = try grant.users.map { (name) throws(LeibrixError) in try context.privileges.existingUser(name) }
         return try await context.administering(parsed, tag: tag) { () async throws(LeibrixError) in

@@ -79,6 +79,7 @@ extension AdministrationHandler {
             throw LeibrixError(.invalidName, "role name \"public\" is reserved", hint: "Choose another name.", position: name.position, sqlState: "42939")
         }
         var user = UserRecord(name: name.name, tenant: context.user.tenant)
+        user.id = Base64.encode(Random.bytes(12))
         try await change(by: attributes)(&user)
         if context.users.user(name.name) == nil, let keeper = context.server.tenantKeeper {
             try await blocking { [user, heir = context.user.name] () throws(LeibrixError) in
@@ -92,6 +93,18 @@ extension AdministrationHandler {
     func alterUser(_ name: Identifier, _ attributes: UserAttributes) async throws(LeibrixError) {
         try checkRoles(attributes.memberOf, of: name)
         try await make(.alter(context.user.isMeant(by: name) ? context.user.name : name.name, try await change(by: attributes)))
+    }
+
+    /// So that no later role of its name has them.
+    func revokeOnDatabases(from role: UserRecord) async throws(LeibrixError) {
+        guard let tenant = context.users.tenant(role.tenant) else { return }
+        for database in [""] + tenant.databases.map(\.name) {
+            let old: [PrivilegeGrant] = tenant[privilegesOnDatabase: database]
+            guard old.contains(where: { $0.grantee == role.name }) else { continue }
+            var new: [PrivilegeGrant] = old
+            _ = new.revoke([.create], from: role.name, by: nil, optionOnly: false, cascade: true)
+            try await make(.databasePrivileges(tenant: tenant.name, database: database, old: old, new: new))
+        }
     }
 
     /// The password is hashed here, which takes milliseconds: not on an event loop, nor while others wait for the directory.

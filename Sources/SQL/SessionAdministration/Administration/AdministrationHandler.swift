@@ -202,6 +202,7 @@ struct AdministrationHandler: StatementWork {
                     .objectInUse, "role \"\(name.name)\" cannot be dropped because some objects depend on it", detail: object,
                     hint: "ALTER … OWNER TO another, and REVOKE what was granted.", position: name.position, sqlState: "2BP01")
             }
+            try await revokeOnDatabases(from: record)
             try await make(.drop(name.name))
         }
         return notice

@@ -28,10 +28,6 @@ struct DatasetHandler: StatementWork {
     }
 
     func perform(_ statement: DatasetStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
-        switch statement {
-        case .showTables, .showCreate: break
-        default: try context.refuseReadOnly(statement.tag)
-        }
         let columns = Self.columns(of: statement)
         let options: [StatementOption] =
             switch statement {

@@ -221,15 +221,16 @@ struct DatasetImport {
             ])
         }
         try context.names.requireFree(name, at: request.source.position)
+        let readers = DatasetSpec.readersOption(in: name.schema, creator: context.user.name, context.tableCatalog)
         try await datasets.importDataset(
-            name.key, source: [catalog] + table, options: options, dependsOnRowsOnly: isCopy)
+            name.key, source: [catalog] + table, options: options + [readers], dependsOnRowsOnly: isCopy)
     }
 }
 
 extension DatasetSpec {
     /// For a new dataset that is private although its options did not ask for that.
     func privacyNotice(options: [SpecOption]) -> LeibrixError? {
-        guard !access.revoked.isEmpty, !options.contains(where: { $0.name.lowercased() == "private" }) else {
+        guard access.isPrivate, !options.contains(where: { $0.name.lowercased() == "private" }) else {
             return nil
         }
         return LeibrixError(

@@ -12,15 +12,17 @@ struct DatasetKeyHandler: StatementWork {
 
     /// The options of a definition, with its keys as one of them.
     func options(of create: CreateDataset) throws(LeibrixError) -> [SpecOption] {
-        guard !create.keys.isEmpty else { return create.options.map(\.spec) }
         let dataset = try context.names.createdDataset(create.name)
+        let readers = DatasetSpec.readersOption(in: dataset.schema, creator: context.user.name, context.tableCatalog)
+        let options: [SpecOption] = create.options.map(\.spec) + [readers]
+        guard !create.keys.isEmpty else { return options }
         // The primary key comes first, since a foreign key may reference it.
         let isPrimary = { (key: ConstraintSyntax) in if case .primaryKey = key.kind { true } else { false } }
         var keys: [DatasetConstraint] = []
         for key in create.keys.filter(isPrimary) + create.keys.filter({ !isPrimary($0) }) {
             keys.append(try resolve(key, of: dataset, beside: keys))
         }
-        return create.options.map(\.spec) + [DatasetConstraint.option(keys)]
+        return options + [DatasetConstraint.option(keys)]
     }
 
     /// Returns notices.

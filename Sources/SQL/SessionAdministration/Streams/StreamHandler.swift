@@ -20,7 +20,6 @@ package struct StreamHandler: StatementWork {
 
     func performStream(_ statement: StreamStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
         try context.privileges.requireUsage(ofRoutinesIn: parsed.text)
-        try context.refuseReadOnly(statement.tag)
         if let notices = try await ComputedViewHandler(context).performComputed(statement, parsed) {
             return SQLExecution(tag: .fixed(statement.tag), notices: context.wanted(notices))
         }

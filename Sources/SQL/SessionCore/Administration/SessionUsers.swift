@@ -17,6 +17,8 @@ package struct SessionUsers: Sendable {
 
     package func user(_ name: String) -> UserRecord? { server.principals.user(name, after: work.userChanges) }
 
+    package func tenant(_ name: String) -> TenantRecord? { server.principals.tenant(name, after: work.userChanges) }
+
     /// With those that the session's token grants its user: two sessions of one user may differ.
     package func roles(of name: String) -> Set<String> {
         let own: Set<String> = granted(to: name)

@@ -29,11 +29,11 @@ package struct Privileges: StatementWork {
     }
 
     package func denied(_ kind: String, _ name: String, _ privilege: TablePrivilege, _ owner: String) -> LeibrixError {
-        LeibrixError(
-            .permissionDenied, "permission denied for \(kind) \(name)",
-            hint:
-                "Ask its owner, \(owner): GRANT \(privilege.rawValue.uppercased()) ON \(["schema", "function", "procedure"].contains(kind) ? kind.uppercased() + " " : "")\(name) TO \(context.user.name)."
-        )
+        let word: String =
+            ["database", "schema", "function", "procedure"].contains(kind) ? kind.uppercased() + " " : ""
+        let grant: String = "GRANT \(privilege.rawValue.uppercased()) ON \(word)\(name) TO \(context.user.name)"
+        return LeibrixError(
+            .permissionDenied, "permission denied for \(kind) \(name)", hint: "Ask its owner, \(owner): \(grant).")
     }
 
     package func require(_ privilege: TablePrivilege, on table: TableDefinition) throws(LeibrixError) {

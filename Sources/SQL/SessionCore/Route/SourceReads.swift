@@ -3,6 +3,7 @@ internal import Catalog
 internal import DatasetEngine
 internal import DuckDBKit
 internal import SQLSyntax
+internal import TableEngine
 
 /// What a query reads, by the engine's syntax trees of it, of its views and of the row policies of its datasets.
 struct SourceReads: Sendable {
@@ -108,7 +109,8 @@ struct SourceReads: Sendable {
     private mutating func add(_ view: ViewDefinition) {
         guard views.insert(view.id).inserted else { return }
         let dialect = SQLDialect(markedIn: view.sql) ?? dialect(of: view.sql)
-        scope.views.append((view.schema, resolver.catalog.twins.engineName(view.name), view.sql + dialect.viewMark))
+        let query: String = view.expandedSQL + dialect.viewMark
+        scope.views.append((view.schema, resolver.catalog.twins.engineName(view.name), query))
         unread.append(view.sql)
     }
 }

@@ -92,7 +92,10 @@ extension DatasetAccess {
             if let bound { (policy.condition, policy.dependencies) = (bound.condition, bound.dependencies) }
             try add(policy, name)
         case .rename(let name, let new): try add(remove(name), new)
-        case .drop(let name, _): _ = try remove(name)
+        case .drop(let name, _):
+            // Dropping the last policy must not show all rows.
+            rowSecurity = filtersRows
+            _ = try remove(name)
         case .setRowSecurity(let isOn, _): rowSecurity = isOn
         }
     }

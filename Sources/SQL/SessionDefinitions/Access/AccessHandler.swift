@@ -35,7 +35,6 @@ package struct AccessHandler: StatementWork {
     }
 
     func requireAdministrator(_ tag: String, on dataset: DatasetRecord) throws(LeibrixError) {
-        try context.refuseReadOnly(tag)
         guard context.users.user(context.user.name)?.isAdministrator != true else { return }
         throw LeibrixError(
             .permissionDenied, "permission denied for \(tag) on dataset \(dataset.spec.name)",
@@ -53,8 +52,8 @@ package struct AccessHandler: StatementWork {
         return changed
     }
 
-    func roles(_ names: [Identifier]) throws(LeibrixError) -> [String] {
-        try names.map { (name) throws(LeibrixError) in try GrantHandler(context).grantee(name) }
+    func roles(_ names: [Identifier], revokes: Bool = false) throws(LeibrixError) -> [String] {
+        try names.map { (name) throws(LeibrixError) in try GrantHandler(context).grantee(name, revokes: revokes) }
     }
 
     private func perform(_ grant: GrantStatement, revokes: Bool, _ parsed: ParsedQuery) async throws(LeibrixError)
@@ -69,7 +68,7 @@ package struct AccessHandler: StatementWork {
         guard let first = datasets.first else { return nil }
         let tag = revokes ? "REVOKE" : "GRANT"
         try requireAdministrator(tag, on: first)
-        let roles = try roles(grant.users)
+        let roles = try roles(grant.users, revokes: revokes)
         var existing: [Set<String>] = []
         for dataset in datasets { existing.append(try await columns(of: dataset, including: grant.columns)) }
         if let others {
@@ -107,7 +106,7 @@ package struct AccessHandler: StatementWork {
     private static func stillReads(_ role: String, _ dataset: String) -> LeibrixError {
         LeibrixError(
             .permissionDenied, "\(role) can still read more of dataset \(dataset)",
-            hint: "Users read a dataset until REVOKE SELECT, and by their roles' grants: see leibrix.grants.",
+            hint: "Users also have the grants of their roles and of PUBLIC: see leibrix.grants.",
             sqlState: "01000")
     }
 

@@ -7,13 +7,25 @@ package import SessionCore
 extension Privileges {
     /// Views and functions act with their owner's rights, so nobody gives one to a role that is not theirs.
     package func newOwner(_ name: Identifier) throws(LeibrixError) -> String {
-        let owner = try existingUser(name)
+        let owner = try userOfTenant(name)
         guard owns(owner) else {
             throw LeibrixError(
                 .permissionDenied, "must be member of role \"\(owner)\"", hint: "Ask an administrator.",
                 position: name.position)
         }
         return owner
+    }
+
+    /// A user of another tenant never connects to this database, but would bring the right along if it were moved.
+    /// `admin` owns the schema public in every tenant.
+    func userOfTenant(_ name: Identifier) throws(LeibrixError) -> String {
+        let role: String = try existingUser(name)
+        guard role == UserRecord.adminName || context.users.user(role)?.tenant == context.user.tenant else {
+            throw LeibrixError(
+                .undefinedObject, "role \"\(role)\" does not exist in this tenant",
+                hint: "A tenant's objects are granted to its own users and roles.", position: name.position)
+        }
+        return role
     }
 
     package func existingUser(_ name: Identifier) throws(LeibrixError) -> String {

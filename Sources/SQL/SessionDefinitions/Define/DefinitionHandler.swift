@@ -20,8 +20,6 @@ struct DefinitionHandler: StatementWork {
     func define(_ statement: TableStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
         if let done = try await DatasetIndexHandler(context).perform(statement, parsed) { return done }
         _ = try context.requireTables()
-        // Readers may keep a table from being altered.
-        if case .lock(let lock) = statement, lock.isWeak {} else { try context.refuseReadOnly(statement.tag) }
         if try await PartitionMoves(context).perform(statement, parsed) { return SQLExecution(tag: .fixed(statement.tag)) }
         try await context.run(try Dependents(context).cascading(statement).map(\.drop))
         let earlier: TableCatalog = context.tableCatalog

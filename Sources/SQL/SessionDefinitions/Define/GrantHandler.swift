@@ -20,7 +20,8 @@ package struct GrantHandler: StatementWork {
         case schema(String)
         case stream(StreamObject)
         case function(FunctionDefinition)
-        case defaults(DefaultPrivileges.Kind, creator: String, schema: String)
+        /// Without a schema, for the whole database.
+        case defaults(DefaultPrivileges.Kind, creator: String, schema: String?)
     }
 
     package func changePrivileges(_ grant: GrantStatement, revokes: Bool, _ parsed: ParsedQuery)
@@ -28,16 +29,17 @@ package struct GrantHandler: StatementWork {
     {
         let tag = grant.tag(revokes ? "REVOKE" : "GRANT")
         _ = try context.requireTables()
-        try context.refuseReadOnly(tag)
         if case .database(let words, let names) = grant.privilege {
-            try checkDatabase(words, names, revokes)
-            return SQLExecution(tag: .fixed(tag))
+            return try await context.administering(parsed, tag: tag) { () async throws(LeibrixError) in
+                for name in names { try await change(database: name, words, grant, revokes: revokes) }
+                return []
+            }
         }
         let (words, objects) = try granted(grant.privilege)
         let streams = objects.compactMap { object -> StreamObject? in if case .stream(let object) = object { object } else { nil } }
         try context.privileges.requireNoBlock(forGrantsOn: streams, tag, grant.position)
         if !streams.isEmpty { try await context.users.reserveNewRoles() }
-        let grantees = try grant.users.map { (name) throws(LeibrixError) in try grantee(name) }
+        let grantees = try grant.users.map { (name) throws(LeibrixError) in try grantee(name, revokes: revokes) }
         try await context.recorded(parsed, route: "control") { (control) async throws(LeibrixError) -> Void in
             for object in streams { try await self.change(object, words, grantees, grant, revokes) }
             if streams.count == objects.count { return }
@@ -58,22 +60,47 @@ package struct GrantHandler: StatementWork {
         return SQLExecution(tag: .fixed(tag))
     }
 
-    /// Everybody may connect and make schemas. What is so can be granted, and nothing else.
-    private func checkDatabase(_ words: String, _ names: [Identifier], _ revokes: Bool) throws(LeibrixError) {
-        for name in names
-        where !context.server.isDatabase(name.name, context.server.principals.tenant(context.user.tenant)) {
-            throw LeibrixError(.undefinedDatabase, "database \"\(name.name)\" does not exist", hint: "SELECT datname FROM pg_database lists them.", position: name.position)
+    /// Everybody may connect and create temporary tables, so only CREATE is stored.
+    private func change(database name: Identifier, _ words: String, _ grant: GrantStatement, revokes: Bool)
+        async throws(LeibrixError)
+    {
+        guard let tenant = context.users.tenant(context.user.tenant),
+            context.server.isDatabase(name.name, tenant) || tenant.databaseAlias?.name == name.name
+        else {
+            throw LeibrixError(
+                .undefinedDatabase, "database \"\(name.name)\" does not exist",
+                hint: "SELECT datname FROM pg_database lists them.", position: name.position)
         }
         let wanted = Set(words.split(separator: ",").map { String($0).filter { $0 != " " } })
-        guard !revokes, wanted.isSubset(of: ["ALL", "CREATE", "CONNECT", "TEMP", "TEMPORARY"]) else {
+        guard wanted.isSubset(of: ["ALL", "CREATE", "CONNECT", "TEMP", "TEMPORARY"]) else {
             throw LeibrixError(
-                .notSupported, "privileges on the database cannot be \(revokes ? "revoked" : "granted")",
-                hint: "Users connect while they have a password and may log in: ALTER USER … NOLOGIN.", position: names[0].position)
+                .syntax, "invalid privilege type \(words) for database", hint: "Use CREATE, CONNECT, TEMPORARY.",
+                position: grant.position, sqlState: "0LP01")
         }
+        let grantees = try grant.users.map { (name) throws(LeibrixError) in try grantee(name, revokes: revokes) }
+        let hasCreate: Bool = !wanted.isDisjoint(with: ["ALL", "CREATE"])
+        guard !revokes || wanted == ["CREATE"] || hasCreate && !grantees.contains(PrivilegeGrant.everybody) else {
+            throw LeibrixError(
+                .notSupported, "CONNECT and TEMPORARY on a database cannot be revoked",
+                hint: "Revoke CREATE alone. Users connect while they may log in: ALTER USER … NOLOGIN.",
+                position: name.position)
+        }
+        guard hasCreate else { return }
+        let old: [PrivilegeGrant] = tenant[privilegesOnDatabase: name.name]
+        var new: [PrivilegeGrant] = old
+        try change(
+            &new, [.create], grantees, grant, revokes, ("database", name.name, tenant.owner(ofDatabase: name.name)))
+        guard new != old else { return }
+        try await context.users.make(
+            .databasePrivileges(
+                tenant: tenant.name, database: tenant.database(name.name)?.name ?? "", old: old, new: new),
+            isInBlock: context.transaction.isBlock)
     }
 
-    func grantee(_ name: Identifier) throws(LeibrixError) -> String {
-        name.name == PrivilegeGrant.everybody ? name.name : try context.privileges.existingUser(name)
+    /// Earlier releases accepted grants to the users of other tenants, which REVOKE must still remove.
+    func grantee(_ name: Identifier, revokes: Bool = false) throws(LeibrixError) -> String {
+        if name.name == PrivilegeGrant.everybody { return name.name }
+        return revokes ? try context.privileges.existingUser(name) : try context.privileges.userOfTenant(name)
     }
 
     private func granted(_ privilege: GrantStatement.Privilege) throws(LeibrixError) -> (words: String, [Granted]) {
@@ -115,7 +142,8 @@ package struct GrantHandler: StatementWork {
             for name in schemas where !context.tableCatalog.hasSchema(name.name) { throw undefinedSchema(name) }
             let kind: DefaultPrivileges.Kind = ["tables": .relation, "sequences": .sequence][word] ?? .function
             let names = creators.isEmpty ? [context.user.name] : try creators.map { (name) throws(LeibrixError) in try context.privileges.existingUser(name) }
-            return (words, names.flatMap { creator in schemas.map { .defaults(kind, creator: creator, schema: $0.name) } })
+            let places: [String?] = schemas.isEmpty ? [nil] : schemas.map(\.name)
+            return (words, names.flatMap { creator in places.map { .defaults(kind, creator: creator, schema: $0) } })
         case .role, .database, .parameter: throw LeibrixError(.internal, "roles and databases are granted elsewhere")
         }
     }
@@ -176,9 +204,14 @@ package struct GrantHandler: StatementWork {
             return try tables.put(schema)
         case .defaults(let kind, let creator, let name):
             guard context.privileges.owns(creator) else { throw LeibrixError(.permissionDenied, "must be member of role \"\(creator)\"", hint: "Leave FOR ROLE out.") }
-            var schema = try definition(ofSchema: name, catalog)
+            var schema = try definition(ofSchema: name ?? TableCatalog.publicSchema, catalog)
             let wanted = try privileges(words, kind.privileges, "\(kind)", grant)
-            try change(&schema[defaults: kind, creator], wanted, grantees.filter { $0 != creator }, grant, revokes, ("schema", name, creator))
+            let (others, subject) = (grantees.filter { $0 != creator }, ("schema", schema.name, creator))
+            if name == nil {
+                try change(&schema[databaseDefaults: kind, creator], wanted, others, grant, revokes, subject)
+            } else {
+                try change(&schema[defaults: kind, creator], wanted, others, grant, revokes, subject)
+            }
             return try tables.put(schema)
         }
     }

@@ -29,14 +29,22 @@ struct SchemaHandler: StatementWork {
                 .permissionDenied, "permission denied for schema \(name.name), which has datasets",
                 hint: "Ask an administrator to create it again.", position: name.position)
         }
-        // On a drop-in server it could take the name of one that the source's clients have in their search path.
-        if context.server.databaseAlias != nil {
-            try context.privileges.require(.create, onSchema: TableCatalog.publicSchema)
-        }
+        try requireCreateOnDatabase()
         let schema = SchemaDefinition(
             id: try context.requireTables().makeID(), name: name.name, owner: try owner.map(context.privileges.newOwner) ?? context.user.name)
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(schema) }
         return Defined()
+    }
+
+    /// A new schema could take a name that others have in their search path, as each user has their own.
+    private func requireCreateOnDatabase() throws(LeibrixError) {
+        guard !context.user.isAdministrator else { return }
+        let database: String = context.server.configuration.database
+        let tenant: TenantRecord? = context.users.tenant(context.user.tenant)
+        let owner: String = tenant?.owner(ofDatabase: database) ?? UserRecord.adminName
+        guard context.privileges.mayUse(.create, tenant?[privilegesOnDatabase: database] ?? [], owner: owner) else {
+            throw context.privileges.denied("database", database, .create, owner)
+        }
     }
 
     func dropSchemas(_ drop: DropRelations, _ control: StatementControl) async throws(LeibrixError) -> Defined {

@@ -5,7 +5,8 @@ internal import Base
 
 struct EnginePlanReader {
     let isVerbose: Bool
-    /// Under row policies. A join's dynamic filters list values of its input, and a policy's join reads hidden rows.
+    /// Where a policy or a view hides rows. A join's dynamic filters list values of its input, and what a scan skips for
+    /// a condition tells the ranges of all rows.
     let hidesValues: Bool
     /// Key sets pass a policy, so the counts below one would tell which keys the hidden rows have.
     let hidesCounts: Bool
@@ -29,7 +30,7 @@ struct EnginePlanReader {
         let below = children.count == 1 ? children[0].columns : nil
         var facts: [(name: String, values: [String])] = []
         for member in json["extra_info"]?.members ?? [] where !hidesValues || member.name != "Dynamic Filters" {
-            if hidesCounts, Self.counts.contains(member.name) { continue }
+            if hidesValues, Self.counts.contains(member.name) { continue }
             let values = member.value.array?.compactMap(\.string) ?? [member.value.string ?? ""]
             facts.append((member.name, values.map { Self.resolved($0, below) }))
         }

@@ -53,8 +53,9 @@ extension ExplainHandler {
                 "coalesce(epoch_us(max_time) + 999 >= \($0.lowerBound) AND epoch_us(min_time) <= \($0.upperBound), true)"
             }
             return """
-                SELECT dataset || ': ' || count(*) FILTER (hit) || ' of ' || count(*) || ' epochs, ' \
-                || coalesce(sum(rows) FILTER (hit), 0)::BIGINT || ' rows' \
+                SELECT dataset || ': ' || CASE WHEN count(rows) = 0 THEN 'not shown to this user' \
+                ELSE count(*) FILTER (hit) || ' of ' || count(*) || ' epochs, ' \
+                || coalesce(sum(rows) FILTER (hit), 0)::BIGINT || ' rows' END \
                 FROM (SELECT *, \(overlaps ?? "false") AS hit FROM leibrix.epochs WHERE state = 'READY' \
                 AND tenant = \(sqlString(context.user.tenant)) AND dataset = \(sqlString(dataset.shownName))) \
                 GROUP BY dataset

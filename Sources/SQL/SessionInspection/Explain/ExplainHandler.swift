@@ -7,6 +7,9 @@ internal import SessionCore
 
 /// EXPLAIN of queries and changes.
 struct ExplainHandler: StatementWork {
+    /// Has the engine plan an EXPLAIN without the ranges of columns, which also cover rows that its user cannot read.
+    private static let noStatisticsMark: String = "\n/* no statistics */"
+
     let context: StatementContext
 
     func explain(_ plan: EnginePlan, _ parameters: [Value], _ options: ExplainStatement) async throws(LeibrixError)
@@ -28,7 +31,7 @@ struct ExplainHandler: StatementWork {
         _ plan: EnginePlan, _ parameters: [Value], _ options: ExplainStatement, isInner: Bool = false
     ) async throws(LeibrixError) -> ExplainReport {
         let text = try await planText(plan, parameters, isInner: isInner)
-        let hidesValues = !context.profile.rowPolicies.isEmpty
+        let hidesValues: Bool = mayHideRows(plan)
         let hidesCounts: Bool = hidesValues && text.contains("Key Sets")
         guard let json = try? JSON.parse(text) else {
             guard !hidesCounts, !hidesValues || !text.contains("Dynamic Filters") else {
@@ -64,8 +67,26 @@ struct ExplainHandler: StatementWork {
         return stages(try JSON.parse(try await planText(explained, parameters, isInner: true)))
     }
 
+    private static func withoutStatistics(_ plan: EnginePlan) -> EnginePlan {
+        EnginePlan(
+            parsed: plan.parsed, rewritten: plan.rewritten, prefix: plan.prefix, suffix: plan.suffix + noStatisticsMark,
+            description: plan.description, tag: plan.tag, sourceNames: plan.sourceNames, scope: plan.scope)
+    }
+
+    /// Whether a policy or a view may stand between the user and some of the rows that the plan reads.
+    private func mayHideRows(_ plan: EnginePlan) -> Bool {
+        if !context.profile.rowPolicies.isEmpty { return true }
+        let catalog: TableCatalog = context.tableCatalog
+        return !context.user.isAdministrator
+            && plan.description.named.relations.contains { relation in
+                let schema: String = relation.schema == "main" ? TableCatalog.publicSchema : relation.schema
+                return catalog.lookup(schema: schema, engineName: relation.name).flatMap { catalog.view($0.id) } != nil
+            }
+    }
+
     private func planText(_ plan: EnginePlan, _ parameters: [Value], isInner: Bool) async throws(LeibrixError) -> String
     {
+        let plan: EnginePlan = mayHideRows(plan) ? Self.withoutStatistics(plan) : plan
         let execution = try await context.query(plan, parameters, tag: .fixed("EXPLAIN"), isInner: isInner)
         var text = ""
         while let batch = try await execution.next() {

@@ -18,6 +18,7 @@ extension DatasetAccess: ControlRecordCoding {
         return [
             "version": .integer(version), "revoked": JSON(names: revoked.sorted()), "grants": .object(granted),
             "policies": .object(named), "row_security": rowSecurity.map { .bool($0) } ?? .null,
+            "private": .bool(isPrivate),
         ]
     }
 
@@ -25,6 +26,7 @@ extension DatasetAccess: ControlRecordCoding {
         guard let version = json["version"]?.integer, let revoked = json["revoked"]?.names else { return nil }
         self.init()
         (self.version, self.revoked, rowSecurity) = (version, Set(revoked), json["row_security"]?.bool)
+        isPrivate = json["private"]?.bool ?? revoked.contains(PrivilegeGrant.everybody)
         for member in json["grants"]?.members ?? [] {
             grants[member.name] = member.value == "all" ? .all : .only(Set(member.value.names ?? []))
         }

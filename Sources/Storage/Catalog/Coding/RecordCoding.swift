@@ -70,6 +70,8 @@ extension TenantRecord: ControlRecordCoding {
             let ids = [
                 JSON.Member("home", .optional(database.homeID)), JSON.Member("id", .optional(database.id)),
                 JSON.Member("collation", .optional(database.collation)),
+                JSON.Member(
+                    "privileges", database.privileges.isEmpty ? .null : .array(database.privileges.map(\.coded))),
             ]
             return JSON.object(members + ids.filter { !$0.value.isNull })
         }
@@ -86,6 +88,9 @@ extension TenantRecord: ControlRecordCoding {
         if let resumeWaitMS { members.append(JSON.Member("resume_wait_ms", .integer(resumeWaitMS))) }
         if let databaseAlias { members.append(JSON.Member("database_alias", databaseAlias.json)) }
         if let sourceCollations { members.append(JSON.Member("source_collations", .string(sourceCollations))) }
+        if !firstDatabasePrivileges.isEmpty {
+            members.append(JSON.Member("privileges", .array(firstDatabasePrivileges.map(\.coded))))
+        }
         if !databases.isEmpty { members.append(JSON.Member("databases", .array(databases))) }
         return .object(members)
     }
@@ -105,11 +110,13 @@ extension TenantRecord: ControlRecordCoding {
         (autoSuspendMS, resumeWaitMS) = (json["auto_suspend_ms"]?.integer, json["resume_wait_ms"]?.integer)
         databaseAlias = DatabaseAlias(json: json["database_alias"])
         sourceCollations = json["source_collations"]?.string
+        firstDatabasePrivileges = (json["privileges"]?.array ?? []).compactMap { PrivilegeGrant(coded: $0) }
         databases = (json["databases"]?.array ?? []).compactMap { json in
             guard let name = json["name"]?.string else { return nil }
             var database = DatabaseRecord(name: name, owner: json["owner"]?.string ?? UserRecord.adminName)
             (database.homeID, database.id) = (json["home"]?.string, json["id"]?.string)
             database.collation = json["collation"]?.string
+            database.privileges = (json["privileges"]?.array ?? []).compactMap { PrivilegeGrant(coded: $0) }
             return database
         }
     }
@@ -128,7 +135,7 @@ extension UserRecord: ControlRecordCoding {
             "name": .string(name), "tenant": .string(tenant), "password": verifier, "administrator": .bool(isAdministrator),
             "member_of": .array(memberOf.sorted().map { .string($0) }), "may_log_in": .bool(mayLogIn),
             "may_create_databases": .bool(mayCreateDatabases), "may_set_claims": .bool(maySetClaims),
-            "trusted_sql": .bool(hasTrustedSQL),
+            "trusted_sql": .bool(hasTrustedSQL), "id": .optional(id),
             "settings": .object(settings.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }),
         ]
     }
@@ -140,6 +147,7 @@ extension UserRecord: ControlRecordCoding {
         mayLogIn = json["may_log_in"]?.bool ?? true
         mayCreateDatabases = json["may_create_databases"]?.bool ?? false
         hasTrustedSQL = json["trusted_sql"]?.bool ?? false
+        id = json["id"]?.string
         maySetClaims = json["may_set_claims"]?.bool ?? false
         for member in json["settings"]?.members ?? [] { settings[member.name] = member.value.string }
         guard let stored = json["password"], !stored.isNull else { return }

@@ -283,6 +283,7 @@ extension ViewDefinition {
             "comment": .optional(comment), "materialized": .bool(isMaterialized), "partition": partition?.coded ?? .null,
             "checkOption": .optional(checkOption), "columnComments": JSON(texts: columnComments), "triggers": .array(triggers.map(\.coded)),
             "rowSecurity": rowSecurity.coded, "mirror": mirror?.coded ?? .null, "invoker": .bool(isInvoker),
+            "barrier": .bool(isBarrier),
         ]
     }
 
@@ -298,7 +299,7 @@ extension ViewDefinition {
         definition = json["definition"]?.string ?? sql
         isMaterialized = json["materialized"]?.bool ?? false
         checkOption = json["checkOption"]?.string
-        isInvoker = json.flag("invoker")
+        (isInvoker, isBarrier) = (json.flag("invoker"), json.flag("barrier"))
         mirror = json["mirror"].flatMap { MirrorOrigin(coded: $0) }
         columnComments = json["columnComments"]?.texts ?? [:]
         guard let triggers = json.list("triggers", { TriggerDefinition(coded: $0) }) else { return nil }
@@ -343,7 +344,7 @@ extension SchemaDefinition {
             "id": id.coded, "name": .string(name), "owner": .string(owner), "privileges": .array(privileges.map(\.coded)),
             "comment": .optional(comment), "restricted": .bool(isRestricted),
             "hostViewSecurity": .object(hostViewSecurity.sorted { $0.key < $1.key }.map { JSON.Member($0, $1.coded) }),
-            "defaults": .array(defaults.map { ["creator": .string($0.creator), "kind": .string($0.kind.rawValue), "grants": .array($0.grants.map(\.coded))] }),
+            "defaults": .array(defaults.map(\.coded)), "databaseDefaults": .array(databaseDefaults.map(\.coded)),
         ]
     }
 
@@ -357,12 +358,27 @@ extension SchemaDefinition {
             guard let security = RowSecurity(coded: member.value) else { return nil }
             hostViewSecurity[member.name] = security
         }
-        for entry in json["defaults"]?.array ?? [] {
-            guard let creator = entry["creator"]?.string, let kind = entry["kind"]?.string.flatMap({ DefaultPrivileges.Kind(rawValue: $0) }),
-                let grants = entry.list("grants", { PrivilegeGrant(coded: $0) })
-            else { return nil }
-            self[defaults: kind, creator] = grants
+        for stored in json["defaults"]?.array ?? [] {
+            guard let entry = DefaultPrivileges(coded: stored) else { return nil }
+            self[defaults: entry.kind, entry.creator] = entry.grants
         }
+        for stored in json["databaseDefaults"]?.array ?? [] {
+            guard let entry = DefaultPrivileges(coded: stored) else { return nil }
+            databaseDefaults.append(entry)
+        }
+    }
+}
+
+extension DefaultPrivileges {
+    fileprivate var coded: JSON {
+        ["creator": .string(creator), "kind": .string(kind.rawValue), "grants": .array(grants.map(\.coded))]
+    }
+
+    fileprivate init?(coded json: JSON) {
+        guard let creator = json["creator"]?.string, let kind = json["kind"]?.string.flatMap(Kind.init(rawValue:)),
+            let grants = json.list("grants", { PrivilegeGrant(coded: $0) })
+        else { return nil }
+        self.init(creator: creator, kind: kind, grants: grants)
     }
 }
 

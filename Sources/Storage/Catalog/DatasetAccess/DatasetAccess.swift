@@ -1,7 +1,7 @@
 /// Who may read which columns and rows of a dataset. Administrators read everything.
 ///
-/// The tenant's users read a new dataset by default. REVOKE takes that default from a role and its members, or with
-/// PUBLIC from all; what is granted adds up over a user's roles, as in PostgreSQL.
+/// A dataset that was created open is read by the tenant's users by default. REVOKE takes that default from a role and
+/// its members, or with PUBLIC from all; what is granted adds up over a user's roles, as in PostgreSQL.
 public struct DatasetAccess: Sendable, Hashable {
     package enum Columns: Sendable, Hashable {
         case all
@@ -47,8 +47,10 @@ public struct DatasetAccess: Sendable, Hashable {
     package var revoked: Set<String> = []
     package var grants: [String: Columns] = [:]
     package var policies: [String: Policy] = [:]
-    /// ENABLE or DISABLE ROW LEVEL SECURITY; nil before either.
+    /// ENABLE or DISABLE ROW LEVEL SECURITY; nil until either, or until a policy is dropped.
     package var rowSecurity: Bool?
+    /// It was closed on purpose, so a copy of its definition gets no default privileges.
+    package var isPrivate: Bool = false
 
     public init() {}
 
@@ -86,6 +88,12 @@ public struct DatasetAccess: Sendable, Hashable {
         let left = (held.names.map(Set.init) ?? existing).filter { !columns.allows($0) }
         grants[role] = left.isEmpty ? nil : .only(left)
         revoked.insert(role)
+        if role == PrivilegeGrant.everybody { isPrivate = true }
+    }
+
+    package mutating func makePrivate() {
+        revoked.insert(PrivilegeGrant.everybody)
+        isPrivate = true
     }
 
     /// Whether a grant or a policy is for the role.

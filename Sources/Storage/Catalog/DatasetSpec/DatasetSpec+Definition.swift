@@ -64,7 +64,7 @@ extension DatasetSpec {
         if acceptsFilteredRows == true { options.append("\(Self.filteredRowsOption) = true") }
         if !trustsStatistics { options.append("\(Self.statisticsOption) = false") }
         options += postgres.names.map { "\($0) = true" }
-        if access.revoked.contains(PrivilegeGrant.everybody) { options.append("private = true") }
+        if access.isPrivate { options.append("private = true") }
         func list(_ names: [String], _ separator: String) -> String {
             names.map(sqlIdentifierIfNeeded).joined(separator: separator)
         }
@@ -89,7 +89,7 @@ extension DatasetSpec {
         if definition.constraints.isEmpty { next.constraints = constraints }
         next.access = access
         // private = true closes a dataset that was open. No definition opens one.
-        next.access.revoked.formUnion(definition.access.revoked)
+        if definition.access.isPrivate { next.access.makePrivate() }
         if next.access != access { next.access.version += 1 }
         return next
     }

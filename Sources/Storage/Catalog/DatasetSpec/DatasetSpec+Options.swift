@@ -32,7 +32,8 @@ extension DatasetSpec {
         try spec.takeSharding(&reader)
         try spec.takeSpread(&reader)
         spec.dialect = try reader.dialect()
-        if try reader.boolean("private") == true { spec.access.revoked = [PrivilegeGrant.everybody] }
+        if try reader.boolean("private") == true { spec.access.makePrivate() }
+        _ = reader.take(readersOptionName)
         try spec.takeUpkeep(&reader)
         spec.selection = try SourceSelection(&reader, of: spec)
         try spec.takeConstraints(&reader)

@@ -10,6 +10,7 @@ extension TableCatalog {
             all += schema.defaults.filter { !$0.grants.isEmpty }.map {
                 ("default privileges in schema \(schema.name)", $0.creator, [])
             }
+            all += schema.databaseDefaults.map { ("default privileges", $0.creator, $0.grants) }
         }
         for schema in schemas { all.append(("schema \(schema.name)", schema.owner, schema.privileges + schema.defaults.flatMap(\.grants))) }
         for (what, owner, grants) in all {

@@ -29,6 +29,8 @@ public struct ViewDefinition: Sendable, Hashable {
     package var rowSecurity = RowSecurity()
     /// Set for a view that was imported with its source's tables, and follows its source.
     package var mirror: MirrorOrigin?
+    /// security_barrier: nothing of a reader's statement is evaluated on the rows that the view leaves out.
+    package var isBarrier: Bool = false
 
     public init(
         id: TableID, schema: String, name: String, sql: String, columns: [ColumnDefinition], reads: [TableID] = [], owner: String,
@@ -59,6 +61,8 @@ public struct SchemaDefinition: Sendable, Hashable {
     /// Of `public`: see `TableCatalog.hostViewSecurity`.
     package var hostViewSecurity: [String: RowSecurity] = [:]
     public var comment: String?
+    /// Of `public`: ALTER DEFAULT PRIVILEGES without IN SCHEMA.
+    package var databaseDefaults: [DefaultPrivileges] = []
 
     public init(id: TableID, name: String, owner: String, privileges: [PrivilegeGrant] = [], comment: String? = nil) {
         self.id = id

@@ -12,9 +12,27 @@ public struct DatabaseRecord: Sendable, Hashable {
     public var id: String?
     /// Its default collation, as the engine names it. nil for the order of bytes.
     package var collation: String?
+    /// GRANT CREATE ON DATABASE.
+    package var privileges: [PrivilegeGrant] = []
 
     public init(name: String, owner: String) {
         self.name = name
         self.owner = owner
     }
+}
+
+extension TenantRecord {
+    /// Who may create schemas in a database, besides its owner and administrators. Any other name means the first.
+    package subscript(privilegesOnDatabase name: String) -> [PrivilegeGrant] {
+        get { database(name)?.privileges ?? firstDatabasePrivileges }
+        set {
+            if let place = databases.firstIndex(where: { $0.name == name }) {
+                databases[place].privileges = newValue
+            } else {
+                firstDatabasePrivileges = newValue
+            }
+        }
+    }
+
+    package func owner(ofDatabase name: String) -> String { database(name)?.owner ?? UserRecord.adminName }
 }

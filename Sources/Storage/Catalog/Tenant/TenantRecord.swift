@@ -46,6 +46,7 @@ public struct TenantRecord: Sendable, Hashable {
     package var databaseAlias: DatabaseAlias?
     /// Those that its first database has imported, as the target Collations encodes them.
     package var sourceCollations: String?
+    package var firstDatabasePrivileges: [PrivilegeGrant] = []
 
     public init(name: String) { self.name = name }
 

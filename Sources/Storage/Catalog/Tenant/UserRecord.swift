@@ -21,6 +21,8 @@ public struct UserRecord: Sendable, Hashable {
     public var memberOf: Set<String> = []
     /// A role that nobody logs in as holds privileges for its members.
     public var mayLogIn = true
+    /// Tells it from earlier and later roles of its name. nil for `admin`, and for those of releases before 0.9.
+    package var id: String?
 
     public init(name: String, tenant: String, password: PasswordVerifier? = nil, isAdministrator: Bool = false) {
         self.name = name

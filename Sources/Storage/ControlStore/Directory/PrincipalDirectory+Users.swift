@@ -7,6 +7,8 @@ package enum UserChange: Sendable {
     case create(UserRecord)
     case alter(String, @Sendable (inout UserRecord) -> Void)
     case drop(String)
+    /// GRANT or REVOKE on a database; the empty name is the first. What another session has written meanwhile stays.
+    case databasePrivileges(tenant: String, database: String, old: [PrivilegeGrant], new: [PrivilegeGrant])
 }
 
 /// Who is a member of which roles, at one moment.
@@ -19,6 +21,10 @@ package struct Memberships: Sendable {
 extension PrincipalDirectory {
     package func user(_ name: String, after changes: [UserChange]) -> UserRecord? { changes.isEmpty ? user(name) : state(after: changes).users[name] }
     package func roles(of name: String, after changes: [UserChange]) -> Set<String> { changes.isEmpty ? roles(of: name) : state(after: changes).roles(of: name) }
+
+    package func tenant(_ name: String, after changes: [UserChange]) -> TenantRecord? {
+        state(after: changes).tenants[name]
+    }
 
     /// Throws what `apply` would, were the earlier changes made.
     package func check(_ change: UserChange, after earlier: [UserChange]) throws(LeibrixError) { _ = try state(after: earlier).write(change) }
@@ -71,7 +77,23 @@ extension PrincipalDirectory.State {
         case .create(let user): try creating(user)
         case .alter(let name, let body): try altering(name, body)
         case .drop(let name): try dropping(name)
+        case .databasePrivileges(let tenant, let database, let old, let new):
+            try replacing(old, by: new, onDatabase: database, of: tenant)
         }
+    }
+
+    private func replacing(
+        _ old: [PrivilegeGrant], by new: [PrivilegeGrant], onDatabase database: String, of name: String
+    ) throws(LeibrixError) -> ControlWrite {
+        var tenant: TenantRecord = try PrincipalDirectory.tenant(name, self)
+        guard database.isEmpty || tenant.database(database) != nil else {
+            throw LeibrixError(.undefinedDatabase, "database \"\(database)\" does not exist", hint: "It was dropped.")
+        }
+        let kept: [PrivilegeGrant] = tenant[privilegesOnDatabase: database].filter {
+            new.contains($0) || !old.contains($0)
+        }
+        tenant[privilegesOnDatabase: database] = kept + new.filter { !old.contains($0) && !kept.contains($0) }
+        return .put(.tenant(tenant))
     }
 
     private func creating(_ user: UserRecord) throws(LeibrixError) -> ControlWrite {

@@ -80,6 +80,7 @@ public final class ControlStoreShare: Sendable {
         case .put(.tenant(var made)) where made.name == tenant:
             // Its databases are its own, its bounds are not.
             made.databases = own?.databases ?? []
+            made.firstDatabasePrivileges = own?.firstDatabasePrivileges ?? []
             made.sourceCollations = own?.sourceCollations
             if made == own { return }
         default: if isOwn(write.key) { return }

@@ -13,6 +13,7 @@ package struct SourceView: Sendable {
     /// The same of the other functions that it calls.
     package var functions: [[String]] = []
     package var isInvoker: Bool = false
+    package var isBarrier: Bool = false
     /// Why its reader's policies apply at the source, through this view or one below it.
     package var invokerReason: String?
     /// One with row security that it reads.

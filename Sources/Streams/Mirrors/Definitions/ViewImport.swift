@@ -183,7 +183,7 @@ final class ViewImport {
             let called: [String] = described.functions.flatMap(functions.local).map { "\($0.id) \($0.macro)" }
             let parts: [[String]] = [
                 [query], described.columns, read.flatMap(scope.shape), called, described.isInvoker ? ["invoker"] : [],
-                scope.collationMark(of: query),
+                scope.collationMark(of: query), described.isBarrier ? ["barrier"] : [],
             ]
             let current: String = ImportScope.signature(of: Array(parts.joined()))
             if old?.signature != current {
@@ -274,7 +274,8 @@ final class ViewImport {
         try scope.createSchema(view.name.schema, owner: view.owner)
         let (local, sourceCatalog) = (catalog, replication.catalog)
         let list = described.columns.map(sqlIdentifier).joined(separator: ", ")
-        let options: String = described.isInvoker ? " WITH (security_invoker)" : ""
+        let options: String =
+            " WITH (security_invoker = \(described.isInvoker), security_barrier = \(described.isBarrier))"
         let sql = "CREATE VIEW \(view.name.sql) (\(list))\(options) AS \(query)"
         try replication.statements.wait { (server) async throws(LeibrixError) in
             try await server.createView(sql, named: view.name, replacing: old?.definition.id, as: view.owner) {

@@ -33,10 +33,12 @@ extension SourceConnection {
               EXISTS (SELECT FROM pg_options_to_table(reloptions)
                 WHERE CASE option_name WHEN 'security_invoker' THEN option_value::boolean END),
               (SELECT min(format_type(b.oid, NULL)) FROM \(Self.columns(readBy: "c.oid"))
-                AND (b.typtype IN ('r', 'm') OR b.typname IN ('inet', 'cidr', 'tsvector', 'tsquery', 'hstore')))
+                AND (b.typtype IN ('r', 'm') OR b.typname IN ('inet', 'cidr', 'tsvector', 'tsquery', 'hstore'))),
+              EXISTS (SELECT FROM pg_options_to_table(reloptions)
+                WHERE CASE option_name WHEN 'security_barrier' THEN option_value::boolean END)
             FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
             WHERE nspname = \(sqlString(path[0])) AND relname = \(sqlString(path[1])) AND relkind IN ('v', 'm')
-            """, width: 6)
+            """, width: 7)
         guard let row = found.first, let oid = UInt32(row[0]), !row[1].isEmpty else {
             return try describePartition(path)
         }
@@ -45,7 +47,7 @@ extension SourceConnection {
         view.columns = (try? JSON.parse(row[3]))?.array?.compactMap(\.string) ?? []
         (view.collations, view.collationsIfPresent) = try collationUse(ofView: oid)
         let security: SourceRowSecurity = try rowSecurity(of: path)
-        (view.isInvoker, view.invokerReason) = (row[4] == "t", security.invokerReason)
+        (view.isInvoker, view.isBarrier, view.invokerReason) = (row[4] == "t", row[6] == "t", security.invokerReason)
         (view.securedTable, view.typeLostInDatasets) = (security.securedTable, row[5].isEmpty ? nil : row[5])
         view.bypassedPolicies =
             security.ownerRestriction.map { "row-level security of \($0.table) applies to its owner \($0.role)" }

@@ -1,6 +1,7 @@
 internal import Base
 package import Catalog
 internal import Columnar
+internal import TableEngine
 
 /// What a stream that keeps the rows of a materialized view of the tables' catalog was made from. The stream is valid
 /// for as long as the catalog gives an equal value.
@@ -22,7 +23,8 @@ struct ViewBacking: Sendable, Hashable {
     func mayBeChanged(from old: TableCatalog, to new: TableCatalog) -> Bool {
         let read = old.tables.filter { table in signature.contains { $0.hasPrefix("\(table.id.rawValue) [") } }
         let viewed = old.views.filter { views[Self.key($0.schema, $0.name)] != nil }
-        return read.contains { new.table($0.id) != $0 } || viewed.contains { new.view($0.id)?.sql != $0.sql }
+        return read.contains { new.table($0.id) != $0 }
+            || viewed.contains { new.view($0.id)?.expandedSQL != $0.expandedSQL }
             || old.functions.contains { new.function($0.id)?.behaviour != $0.behaviour }
             || old.types.contains { type in !new.types.contains { $0.storedType == type.storedType } }
     }
@@ -33,7 +35,7 @@ struct ViewBacking: Sendable, Hashable {
         view = id
         signature = [own.sql]
         for read in catalog.relations(behind: own) {
-            if let other = catalog.view(read) { views[Self.key(other.schema, other.name)] = other.sql }
+            if let other = catalog.view(read) { views[Self.key(other.schema, other.name)] = other.expandedSQL }
             guard let table = catalog.table(read) else { continue }
             let columns = table.columns.map { "\($0.attributeNumber) \($0.name) \($0.type)" }
             signature.append("\(read.rawValue) \(columns) \(table.derived.map(\.type))")

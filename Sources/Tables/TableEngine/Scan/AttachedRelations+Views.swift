@@ -49,6 +49,6 @@ extension TableCatalog {
     fileprivate func relation(ofView id: TableID, _ query: String?) -> RelationChange? {
         guard let view = view(id) else { return nil }
         return .view(
-            schema: view.schema, name: twins.engineName(view.name), query: twins.applied(to: query ?? view.sql))
+            schema: view.schema, name: twins.engineName(view.name), query: twins.applied(to: query ?? view.expandedSQL))
     }
 }

@@ -137,7 +137,8 @@ extension TableEngine {
             changes.append(relation(of: sequence, after))
         }
         for view in new.catalog.views where old.catalog.view(view.id) != view || before != after {
-            changes.append(.view(schema: view.schema, name: after.engineName(view.name), query: after.applied(to: view.sql)))
+            let query: String = after.applied(to: view.expandedSQL)
+            changes.append(.view(schema: view.schema, name: after.engineName(view.name), query: query))
         }
         for table in new.catalog.tables {
             guard let store = new.stores[table.id] else { continue }

@@ -63,6 +63,7 @@ import Testing
         try stage.fill(ana)
         #expect(try value(ana, "SELECT count(*) FROM t") == "7000")
         #expect(try value(stage.admin, "SELECT count(*) FROM t") == "5000")
+        _ = try ana.query("GRANT SELECT ON t TO bo")
         #expect(try value(try stage.connect("bo", "b"), "SELECT count(*) FROM t") == "7000")
         #expect(try value(ana, "SELECT string_agg(name, ',') FROM leibrix.tenants") == "acme")
         #expect(try stage.admin.query("SHOW EPOCHS FROM t")[0].rows.count == 1)

@@ -15,7 +15,6 @@ package struct TablePolicyHandler: StatementWork {
     package init(context: StatementContext) { self.context = context }
 
     func perform(_ statement: PolicyStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution {
-        try context.refuseReadOnly(statement.tag)
         try await context.server.configuration.cluster?.willDefine()
         guard let found = try relation(statement.relation) else {
             let missing = try context.names.missing(statement.relation, wanted: "table")

@@ -25,7 +25,7 @@ struct FunctionHandler: StatementWork {
                 function.isNamesake = try await isNamesake(function, control)
                 try refuseCapture(by: function)
                 let grants = context.tableCatalog.defaultGrants(.function, in: function.schema, of: context.user.name)
-                if !grants.isEmpty { function.privileges = function.grants + grants.filter { $0.grantee != PrivilegeGrant.everybody } }
+                if grants != function.grants { function.privileges = grants }
             }
             try await put(try await withMacro(function, control), control)
         } catch {

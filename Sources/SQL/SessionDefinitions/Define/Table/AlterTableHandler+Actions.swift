@@ -57,7 +57,7 @@ extension AlterTableHandler {
             throw LeibrixError(.notSupported, "ATTACH and DETACH PARTITION stand alone", hint: "Write a statement of its own.", position: name.position)
         case .setRetention(let options): try alteration.table.setRetention(options)
         case .resetRetention: alteration.table.retention = nil
-        case .storage, .setInvoker: break
+        case .storage, .setSecurity: break
         }
     }
 

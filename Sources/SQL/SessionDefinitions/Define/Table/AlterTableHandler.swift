@@ -90,7 +90,7 @@ struct AlterTableHandler: StatementWork {
             guard alter.ifExists else { throw try context.names.missing(alter.name, wanted: alter.kind.rawValue.lowercased()) }
             return Defined(notices: [LeibrixError(.undefinedRelation, "relation \"\(alter.name.text)\" does not exist, skipping", sqlState: "00000")])
         }
-        if case .setInvoker? = alter.actions.first {
+        if case .setSecurity? = alter.actions.first {
             guard let view = context.tableCatalog.view(relation.id), view.partition == nil, !view.isMaterialized else {
                 throw try context.names.missing(alter.name, wanted: "view")
             }
@@ -147,7 +147,9 @@ struct AlterTableHandler: StatementWork {
             guard var view = catalog.view(id) else { return .done }
             try context.privileges.requireOwner(view.owner, "view", view.name)
             if case .renameColumn(let old, let new)? = alter.actions.first { return try renameColumn(old, new, of: view, tables) }
-            if case .setInvoker(let isInvoker)? = alter.actions.first { view.isInvoker = isInvoker }
+            if case .setSecurity(let isInvoker, let isBarrier)? = alter.actions.first {
+                (view.isInvoker, view.isBarrier) = (isInvoker ?? view.isInvoker, isBarrier ?? view.isBarrier)
+            }
             let old = (view.schema, view.name)
             try change(&view.schema, &view.name, &view.owner, alter)
             let outcome = try tables.put(view)
@@ -352,7 +354,7 @@ extension AlterTable {
 extension AlterTableAction {
     fileprivate var isOfAnyRelation: Bool {
         switch self {
-        case .rename, .renameColumn, .setSchema, .owner, .storage, .setInvoker: true
+        case .rename, .renameColumn, .setSchema, .owner, .storage, .setSecurity: true
         default: false
         }
     }

@@ -76,7 +76,7 @@ struct ViewHandler: StatementWork {
         view.isMaterialized = create.isMaterialized
         view.triggers = old?.triggers ?? []
         view.rowSecurity = old?.rowSecurity ?? RowSecurity()
-        (view.checkOption, view.isInvoker) = (create.checkOption, create.isInvoker)
+        (view.checkOption, view.isInvoker, view.isBarrier) = (create.checkOption, create.isInvoker, create.isBarrier)
         guard view.checkOption == nil || SimpleView(view, in: context.tableCatalog) != nil else {
             throw LeibrixError(
                 .notSupported, "WITH CHECK OPTION is supported only on automatically updatable views",
