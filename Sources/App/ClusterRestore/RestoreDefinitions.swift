@@ -52,9 +52,10 @@ struct RestoreDefinitions {
     }
 
     /// A cluster's own, with the databases that it has lost of those that are `wanted` from a source.
-    init(keeping cluster: ControlState, adding source: ControlState, partID: String, wanted: (DatabaseName) -> Bool)
-        throws(LeibrixError)
-    {
+    init(
+        keeping cluster: ControlState, adding source: ControlState, _ roles: RoleMapping, partID: String,
+        wanted: (DatabaseName) -> Bool
+    ) throws(LeibrixError) {
         (present, state) = (cluster, cluster)
         for tenant in source.tenants.values {
             guard var own = cluster.tenants[tenant.name] else { continue }
@@ -65,7 +66,8 @@ struct RestoreDefinitions {
                     continue
                 }
                 database.homeID = partID
-                if cluster.users[database.owner] == nil { database.owner = UserRecord.adminName }
+                if roles.isGone(database.owner) { database.owner = UserRecord.adminName }
+                database.privileges = database.privileges.removingRoles(where: roles.isGone, grantor: database.owner)
                 own.databases.append(database)
             }
             guard own.databases.count <= DatabaseRecord.countMax else {

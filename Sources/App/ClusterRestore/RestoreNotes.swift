@@ -62,12 +62,19 @@ struct RestoreNotes {
         }
     }
 
-    /// Tables name roles by their names alone.
-    func ofDroppedRoles(_ targets: [RestoreTarget]) -> [String] {
+    func ofDroppedRoles(_ targets: [RestoreTarget], _ rights: RestoredRights) -> [String] {
+        let heading: String =
+            "These rights are left out, since their roles were dropped, also where another has the name now. "
+            + "What such a role owned is admin's, its views without their grants:"
+        return (rights.unplaced.isEmpty ? [] : [heading] + rights.unplaced) + ofUnmappedTables(targets)
+    }
+
+    /// The tables of a server's own directory are sent as they are.
+    private func ofUnmappedTables(_ targets: [RestoreTarget]) -> [String] {
         let tenants: Set<String> = Set(targets.map(\.home.tenant))
         let names: [String] = staged.state.users.values
             .filter { tenants.contains($0.tenant) && cluster.users[$0.name]?.tenant != $0.tenant }.map(\.name).sorted()
-        guard !names.isEmpty else { return [] }
+        guard !staged.isCopy, !names.isEmpty else { return [] }
         return [
             "The source has roles that the cluster lacks: \(names.joined(separator: ", ")). "
                 + "Whoever gets such a name gets what it owned and was granted."
@@ -75,10 +82,11 @@ struct RestoreNotes {
     }
 
     /// Of a restore that keeps the cluster's definitions, which may be later than the homes.
-    func ofEarlierTime(_ targets: [RestoreTarget]) -> [String] {
-        var notes: [String] = ofDroppedRoles(targets)
+    func ofEarlierTime(_ targets: [RestoreTarget], _ rights: RestoredRights) -> [String] {
+        var notes: [String] = ofDroppedRoles(targets, rights)
         guard request.untilMicros != nil || !request.isArchive, !targets.isEmpty else { return notes }
         notes.append("Grants and policies of tables, views and schemas went back too: repeat any later REVOKE.")
+        notes += rights.placed
         for target in targets where target.home.part == nil {
             for name in catalogsWithSlots(of: target.home.tenant)
             where cluster.catalogs[TenantName(target.home.tenant, name)]?.type == .postgres {

@@ -26,6 +26,7 @@ package final class RestoreRun {
         let stored: StoredDefinitions
         let definitions: RestoreDefinitions
         let targets: [RestoreTarget]
+        let rights: RestoredRights
     }
 
     package static let declined = LeibrixError(
@@ -43,6 +44,7 @@ package final class RestoreRun {
     private var fenced: [HomeID: HomeReplacement] = [:]
     /// The server or cluster whose data this is may go on running: nothing here locks or fences it.
     private var mayHaveOriginal: Bool = false
+    private var isOwnArchive: Bool = false
 
     package init(_ request: RestoreRequest, _ configuration: Configuration, _ output: RestoreOutput)
         throws(LeibrixError)
@@ -111,7 +113,7 @@ package final class RestoreRun {
     /// Goes on with an interrupted restore, or decides whether the source's definitions come too.
     private func begin(in view: ClusterView, secret: String) throws(LeibrixError) {
         let earlier: RestoreProgress? = try RestoreProgress.read(client)
-        let isOwnArchive: Bool =
+        isOwnArchive =
             if let bucket = source.bucket {
                 try Ownership(bucket, name: Ownership.name(ofCluster: secret)).isAmongOwners()
             } else { false }
@@ -146,18 +148,20 @@ package final class RestoreRun {
 
     private func makePlan(_ selection: RestoreSelection) throws(LeibrixError) -> Plan {
         output.say("Reading \(request.source)" + (request.untilMicros.map { ", up to \(timeText($0))" } ?? ""))
-        let staged: StagedServer = try output.showingGrowth(of: source.folder) { () throws(LeibrixError) in
+        var staged: StagedServer = try output.showingGrowth(of: source.folder) { () throws(LeibrixError) in
             try source.stage(wanted: selection.wants)
         }
         fault("restore-staged")
         let stored = try StoredDefinitions(client)
         try requireChosen(in: staged.state, stored.state)
+        let roles = RoleMapping(from: staged.state, to: stored.state, isOwnArchive: isOwnArchive)
         let definitions: RestoreDefinitions =
             if progress.definitions == .pending {
                 RestoreDefinitions(replacing: stored.state, with: staged.state, saved: saved, partID: progress.partID)
             } else {
                 try RestoreDefinitions(
-                    keeping: stored.state, adding: staged.state, partID: progress.partID, wanted: selection.wants)
+                    keeping: stored.state, adding: staged.state, roles, partID: progress.partID, wanted: selection.wants
+                )
             }
         // Without a home, the archive would keep the rows that a tenant got later, and nobody would go on for `up`.
         let archived: Set<String> = Set(staged.end?.databases.keys.filter { $0.database == nil }.map(\.tenant) ?? [])
@@ -168,7 +172,11 @@ package final class RestoreRun {
         if let target = targets.first(where: { $0.home.part?.isValid == false }) {
             throw LeibrixError(.invalidValue, "\(target.home) cannot have a home", hint: "Its name is too long.")
         }
-        return Plan(staged: staged, stored: stored, definitions: definitions, targets: targets)
+        var rights = RestoredRights(roles)
+        for target in targets where progress.definitions == .kept {
+            try rights.map(target, in: &staged, beside: definitions.state)
+        }
+        return Plan(staged: staged, stored: stored, definitions: definitions, targets: targets, rights: rights)
     }
 
     private func requireChosen(in staged: ControlState, _ cluster: ControlState) throws(LeibrixError) {
@@ -210,7 +218,9 @@ package final class RestoreRun {
         }
         let notes = RestoreNotes(request: request, staged: plan.staged, cluster: plan.definitions.state)
         let risks: [String] = losses + (mayHaveOriginal ? notes.ofSharedSystems(targets) : [])
-        guard risks.isEmpty || output.confirm(risks + notes.ofDroppedRoles(targets)) else { throw Self.declined }
+        guard risks.isEmpty || output.confirm(risks + notes.ofDroppedRoles(targets, plan.rights)) else {
+            throw Self.declined
+        }
         try progress.write(client)
         for target in targets {
             let seen: HomeRecord? = selection.view.record(of: target.home)
@@ -281,7 +291,7 @@ package final class RestoreRun {
         } else if homes.contains(where: { before.record(of: $0)?.isRestored == true }) {
             lines.append("Users, grants on datasets and the list of databases are still those of the loaded file.")
         }
-        if progress.definitions == .kept { lines += notes.ofEarlierTime(plan.targets) }
+        if progress.definitions == .kept { lines += notes.ofEarlierTime(plan.targets, plan.rights) }
         if try ClusterReport.read(client).keptCopies.contains(where: { homes.contains($0.home) }) {
             lines.append("The replaced copies stay on their disks: leibrix status lists them under kept copies.")
         }

@@ -15,7 +15,9 @@ internal import TableEngine
 /// A source's files and definitions.
 struct StagedServer {
     let directory: String
-    let state: ControlState
+    var state: ControlState
+    /// False for a server's own directory, which must stay as it is.
+    var isCopy: Bool = true
     /// Of an archive.
     var outcomes: [ArchiveRestore.Outcome] = []
     /// How far the archive had come before it was read.
@@ -139,7 +141,7 @@ final class RestoreSource {
         let store = try SQLiteControlStore(directory: folder)
         defer { store.close() }
         try UpRecord.adoptFiles(of: directory, into: store)
-        return StagedServer(directory: directory, state: try store.load())
+        return StagedServer(directory: directory, state: try store.load(), isCopy: isBackup)
     }
 
     private func stage(_ archive: ArchiveRestore, in folder: String, _ wanted: (DatabaseName) -> Bool)

@@ -33,7 +33,10 @@ struct RestoreDefinitionsTests {
 
     @Test func aRunningClusterOnlyGetsItsDroppedDatabaseBack() throws {
         let source = server(databases: ["shop", "other"], users: ["ana"])
-        let made = try RestoreDefinitions(keeping: server(), adding: source, partID: "p1") { $0.database == "shop" }
+        let roles = RoleMapping(from: source, to: server(), isOwnArchive: true)
+        let made = try RestoreDefinitions(keeping: server(), adding: source, roles, partID: "p1") {
+            $0.database == "shop"
+        }
         #expect(made.writes.map(\.key) == [.tenant("default")])
         let databases = made.state.tenants["default"]?.databases ?? []
         #expect(databases.map { [$0.name, $0.owner, $0.homeID] } == [["shop", "admin", "p1"]])
@@ -41,8 +44,23 @@ struct RestoreDefinitionsTests {
 
     @Test func theLimitOfDatabasesHolds() {
         let full = server(databases: (1...DatabaseRecord.countMax).map { "d\($0)" })
+        let source = server(databases: ["shop"])
+        let roles = RoleMapping(from: source, to: full, isOwnArchive: true)
         #expect(throws: LeibrixError.self) {
-            try RestoreDefinitions(keeping: full, adding: server(databases: ["shop"]), partID: "p1") { _ in true }
+            try RestoreDefinitions(keeping: full, adding: source, roles, partID: "p1") { _ in true }
         }
+    }
+
+    @Test func aRoleIsKnownByItsIDUnlessTheSourceIsUnrelated() {
+        var (source, cluster) = (server(users: ["ana", "kim", "old", "left"]), server(users: ["ana", "kim", "old"]))
+        (source.users["kim"]?.id, cluster.users["kim"]?.id) = ("first", "second")
+        func gone(isOwnArchive: Bool) -> [String] {
+            let roles = RoleMapping(from: source, to: cluster, isOwnArchive: isOwnArchive)
+            return ["admin", "public", "ana", "kim", "old", "left"].filter(roles.isGone)
+        }
+        #expect(gone(isOwnArchive: true) == ["kim", "left"])
+        #expect(gone(isOwnArchive: false) == ["left"])
+        (source.users["ana"]?.id, cluster.users["ana"]?.id) = ("same", "same")
+        #expect(gone(isOwnArchive: false) == ["kim", "left"])
     }
 }

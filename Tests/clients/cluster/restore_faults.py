@@ -245,7 +245,7 @@ with cluster:
         pipes = {"stdin": terminal, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         with subprocess.Popen(command, cwd=folder, text=True, **pipes) as slow:
             try:
-                assert "the cluster lacks: gone" in (asked := question(slow.stdout)), asked
+                assert "gone: SELECT on table public.ledger" in (asked := question(slow.stdout)), asked
                 restore(*words, archived(), "--yes")
                 write()
                 wanted = ledger()
@@ -256,11 +256,39 @@ with cluster:
 
     @checked
     def _():
+        """a restore gives no right to a namesake, lists what comes back, and lets no table hide a dataset"""
+        kim, lou = cluster.user("kim"), cluster.user("lou")
+        connect().execute("""CREATE TABLE wages (n int PRIMARY KEY); INSERT INTO wages VALUES (1), (2);
+            GRANT SELECT ON wages TO kim, lou; ALTER TABLE wages ENABLE ROW LEVEL SECURITY;
+            CREATE POLICY few ON wages TO kim, lou USING (n = 1); CREATE TABLE tariffs (n int)""")
+        kim.execute("CREATE VIEW kims AS TABLE wages; GRANT SELECT ON kims TO lou")
+        kim.execute("CREATE SOURCE taps (n int)")
+        archived()
+        words = url, "--tenant", "default", "--database", "leibrix", "--to", archived(), "--yes"
+        for sql in "DROP TABLE wages, tariffs CASCADE", "DROP SOURCE taps", "DROP USER kim":
+            connect().execute(sql)
+        until(lambda: failure(cluster.connect, "kim"))
+        cluster.user("kim").close()
+        connect().execute("CREATE DATASET tariffs FROM source.first")
+        assert "dataset tariffs" in restore(*words, status=1)
+        connect().execute("DROP DATASET tariffs")
+        said = restore(*words)
+        left_out, back = said[said.rindex("are left out") :].split("went back too")
+        assert "kim: policy few on table public.wages" in left_out and "kim: ownership of source taps" in left_out, said
+        assert "lou: SELECT on table public.wages" in back and "kim" not in back, said
+        kim, lou = cluster.connect("kim"), cluster.connect("lou")
+        equal(rows(lou, "TABLE wages"), [(1,)])
+        for session, sql in (kim, "TABLE wages"), (kim, "TABLE kims"), (kim, "DROP SOURCE taps"), (lou, "TABLE kims"):
+            equal((sql, failure(session.execute, sql).sqlstate), (sql, "42501"))
+
+    @checked
+    def _():
         """a dataset stays hidden when a restore takes away the schema that hid it"""
         cluster.user("ana").close()
         moment = archived()
         connect().execute("CREATE SCHEMA hr")
         connect().execute("CREATE DATASET hr.pay FROM source.first")
+        connect().execute("GRANT SELECT ON hr.pay TO ana")
         restore(url, "--tenant", "default", "--database", "leibrix", "--to", moment, "--yes")
         equal(rows(connect(), "TABLE hr.pay"), [(1,)])
         for sql in "TABLE hr.pay", "CREATE SCHEMA hr":
