@@ -110,7 +110,9 @@ with server:
         admin.execute("REVOKE ALL ON DATABASE leibrix FROM staff")
         fails(ana, "42501", "CREATE SCHEMA more", "ALTER SCHEMA anas RENAME TO bob")
         admin.execute("CREATE USER cy PASSWORD 'p'; GRANT CREATE ON DATABASE leibrix TO cy")
+        first = value(admin, "SELECT 'cy'::regrole::bigint")
         admin.execute("DROP USER cy; CREATE USER cy PASSWORD 'p'")
+        assert value(admin, "SELECT 'cy'::regrole::bigint") != first
         fails(server.connect("cy"), "42501", "CREATE SCHEMA more")
         admin.execute("CREATE DATABASE shop OWNER bob")
         admin.execute("GRANT CREATE ON DATABASE shop TO ana")

@@ -165,6 +165,7 @@ final class CatalogDescription: SessionSignals {
         let roles = principals.users.filter { isHome || $0.tenant == tenant }.map { user in
             var role = CatalogSnapshot.Role(
                 name: user.name, isSuperuser: user.isAdministrator, mayLogIn: user.mayLogIn, memberOf: user.memberOf)
+            role.id = user.id
             // Every user of this tenant can read them.
             if user.tenant == tenant { role.settings = user.settings }
             return role

@@ -62,7 +62,7 @@ public final class PostgresModel: Sendable {
     private static func roles(_ snapshot: CatalogSnapshot, _ allocator: inout OIDAllocator) -> [DescribedRole] {
         var roles = [DescribedRole(oid: SystemOID.owner, name: snapshot.owner, isSuperuser: true)]
         for role in snapshot.roles.sorted(by: { $0.name < $1.name }) where role.name != snapshot.owner {
-            let oid = allocator.take(SystemOID.derived("role", role.name))
+            let oid = allocator.take(SystemOID.derived("role", role.id ?? role.name))
             roles.append(
                 DescribedRole(oid: oid, name: role.name, isSuperuser: role.isSuperuser, mayLogIn: role.mayLogIn, roles: closure(role.name, snapshot)))
         }

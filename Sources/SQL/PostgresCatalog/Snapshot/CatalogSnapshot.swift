@@ -288,6 +288,8 @@ public struct CatalogSnapshot: Sendable {
         public var memberOf: Set<String>
         /// ALTER ROLE … SET
         package var settings: [String: String] = [:]
+        /// Gives it another oid than earlier roles of its name had.
+        package var id: String?
         public init(name: String, isSuperuser: Bool, mayLogIn: Bool = true, memberOf: Set<String> = []) {
             self.name = name
             self.isSuperuser = isSuperuser

@@ -31,7 +31,7 @@ package struct GrantHandler: StatementWork {
         _ = try context.requireTables()
         if case .database(let words, let names) = grant.privilege {
             return try await context.administering(parsed, tag: tag) { () async throws(LeibrixError) in
-                for name in names { try await change(database: name, words, grant, revokes: revokes) }
+                for name in names { try change(database: name, words, grant, revokes: revokes) }
                 return []
             }
         }
@@ -62,7 +62,7 @@ package struct GrantHandler: StatementWork {
 
     /// Everybody may connect and create temporary tables, so only CREATE is stored.
     private func change(database name: Identifier, _ words: String, _ grant: GrantStatement, revokes: Bool)
-        async throws(LeibrixError)
+        throws(LeibrixError)
     {
         guard let tenant = context.users.tenant(context.user.tenant),
             context.server.isDatabase(name.name, tenant) || tenant.databaseAlias?.name == name.name
@@ -91,10 +91,9 @@ package struct GrantHandler: StatementWork {
         try change(
             &new, [.create], grantees, grant, revokes, ("database", name.name, tenant.owner(ofDatabase: name.name)))
         guard new != old else { return }
-        try await context.users.make(
+        try context.users.make(
             .databasePrivileges(
-                tenant: tenant.name, database: tenant.database(name.name)?.name ?? "", old: old, new: new),
-            isInBlock: context.transaction.isBlock)
+                tenant: tenant.name, database: tenant.database(name.name)?.name ?? "", old: old, new: new))
     }
 
     /// Earlier releases accepted grants to the users of other tenants, which REVOKE must still remove.
