@@ -8,7 +8,7 @@
 # docs/operate/containers.md has the rest.
 FROM --platform=linux/amd64 debian:12-slim
 # dist/ may also have the packages of earlier versions.
-ARG VERSION=0.8.0
+ARG VERSION=0.9.0
 COPY dist/leibrix_${VERSION}_amd64.deb /tmp/leibrix.deb
 # The user's id is fixed for volumes and for Kubernetes. Masters start etcd, health checks use curl, and tini collects
 # the processes that a crashed tenant leaves behind.

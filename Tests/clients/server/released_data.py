@@ -85,6 +85,11 @@ ANSWERS = {
         ("admin", "SELECT count(*), sum(id), sum(k) FROM grown", "300010|45002850045|1200030"),
         ("admin", "TABLE books.takings", "275"),
     ],
+    "0.8.0": [
+        ("admin", "SELECT * FROM crm.firms ORDER BY name", "2|apple\n1|Banana"),
+        ("admin", "SELECT word FROM words ORDER BY word", "äffchen\nZebra"),
+        ("sam", "TABLE naps", "7"),
+    ],
 }
 REFUSED = [
     ("INSERT INTO shop.orders (who, total) VALUES ('w', -1)", psycopg.errors.CheckViolation),

@@ -1,4 +1,4 @@
 public enum Version {
     /// Semantic version of this product; CHANGELOG.md has an entry for each.
-    public static let current = "0.8.0"
+    public static let current = "0.9.0"
 }

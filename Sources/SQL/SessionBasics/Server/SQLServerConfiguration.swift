@@ -25,7 +25,7 @@ public struct SQLServerConfiguration: Sendable {
     public var heldRowsBytesMax = 64 << 20
     /// Shown as server_version: what clients compare, and what it really is.
     public var compatibleVersion = "15.8"
-    public var productVersion = "0.8.0"
+    public var productVersion = "0.9.0"
 
     /// What all logins have to prove instead of their users' own passwords: a worker is reached through gateways alone, which asked for those.
     public var gateways: ScramVerifier?
