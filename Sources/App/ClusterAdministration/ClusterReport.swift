@@ -113,7 +113,12 @@ public struct ClusterReport: Sendable {
                     ]
                 }
             ),
-        ] + Self.spreadTables(view) + keptCopies
+        ] + Self.spreadTables(view) + keptCopies + refusedWorkers
+    }
+
+    private var refusedWorkers: [(title: String, columns: [String], rows: [[String]])] {
+        let rows: [[String]] = view.releaseRefusals.map { [$0.message, $0.hint ?? ""] }
+        return rows.isEmpty ? [] : [("refused workers", ["reason", "what to do"], rows)]
     }
 
     /// None while there is nothing to decide.

@@ -42,7 +42,7 @@ struct DatabaseMove {
     {
         var view = try ClusterReport.read(client)
         var home = try Self.home(of: database, tenant: tenant, in: view)
-        try check(worker, for: database, in: view)
+        try check(worker, in: view)
         if home.part == nil {
             let request = DatabaseRequest(home: home, database: database, action: .detach)
             _ = try HomeClient(tls: tls).ask(home, request.json, in: view, timeoutMS: DatabaseRequest.copyTimeoutMS)
@@ -62,12 +62,7 @@ struct DatabaseMove {
         return reached
     }
 
-    private func check(_ worker: String?, for database: String, in view: ClusterView) throws(LeibrixError) {
-        if let obstacle = view.obstacleToParts {
-            throw LeibrixError(
-                .notReady, "database \(database) cannot be moved: \(obstacle)",
-                hint: "Finish upgrading the cluster first.")
-        }
+    private func check(_ worker: String?, in view: ClusterView) throws(LeibrixError) {
         let able = view.workers.filter { !$0.isDraining }.map(\.name)
         guard worker.map(able.contains) ?? !able.isEmpty else {
             throw LeibrixError(

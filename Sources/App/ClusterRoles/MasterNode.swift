@@ -65,7 +65,7 @@ public final class MasterNode: Sendable {
         }
         let group = try EventLoopGroup(loops: configuration.reactors)
         let state = RoleState(
-            reasons: { (watched.view.leader == nil ? ["no master leads"] : []) + (health?.reasons ?? []) },
+            reasons: { Self.reasons(watched.view) + (health?.reasons ?? []) },
             status: { ClusterReport(watched.view, members: []).status(on: configuration.http) },
             metrics: Self.metrics(master, watched))
         http = try HTTPServer(host: configuration.http.host, port: UInt16(configuration.http.port), group: group, service: state)
@@ -84,6 +84,12 @@ public final class MasterNode: Sendable {
         addresses += RPCListener.member("rpc", rpc, configuration.rpc)
         try ReadyFile.write(configuration, .object(addresses))
         Log.info("master.ready", .text("name", cluster.name ?? ""), .text("version", Version.current))
+    }
+
+    /// A master that refuses every worker is not ready, which halts an orchestrator's rolling upgrade.
+    private static func reasons(_ view: ClusterView) -> [String] {
+        (view.leader == nil ? ["no master leads"] : [])
+            + (view.workers.isEmpty ? view.releaseRefusals.map(\.description) : [])
     }
 
     private static func metrics(_ master: Master, _ watched: ViewBox) -> [(String, String, @Sendable () -> Int)] {

@@ -149,10 +149,10 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     func renameDataset(_ name: String, to new: String) async throws(LeibrixError) {
-        if let shards, shards.versions.outdatedWorker == nil {
+        if shards != nil {
             try await engine.rebind(key(name), to: new)
         } else {
-            try await engine.renameDataset(key(name), to: new, keepsEpochs: cluster == nil, check: check)
+            try await engine.renameDataset(key(name), to: new, check: check)
         }
         await DatasetConstraints(engine).follow(TenantName(tenant, name), to: new)
     }
@@ -210,15 +210,10 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     private func checkSpread() throws(LeibrixError) {
-        guard let cluster else {
-            throw LeibrixError(
-                .notSupported, "\"spread\" needs workers, and one process serves this server's datasets",
-                hint: "Leave spread out. With fallback = true the source answers for the epochs that do not fit.")
-        }
-        guard let old = cluster.view.workers.first(where: { $0.periods == nil }) else { return }
+        guard cluster == nil else { return }
         throw LeibrixError(
-            .notSupported, "worker \(old.name) runs a release without datasets that are spread by date",
-            hint: "Finish the upgrade first.")
+            .notSupported, "\"spread\" needs workers, and one process serves this server's datasets",
+            hint: "Leave spread out. With fallback = true the source answers for the epochs that do not fit.")
     }
 
     func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError) {
@@ -235,11 +230,6 @@ package final class DatasetService: DatasetDefinitions {
     private func checkUpkeep(_ options: [SpecOption]) throws(LeibrixError) {
         let named: [SpecOption] = options.filter { ["replicas", DatasetSpec.schemaChangeOption].contains($0.name) }
         let asked: DatasetSpec = try DatasetSpec(tenant: tenant, name: "", source: []).altered(by: named)
-        if asked.isOnAllWorkers { try shards?.versions.requireUpgraded(for: "replicas = 'all'") }
-        if asked.onSchemaChange == .follow { try shards?.versions.requireUpgraded(for: DatasetSpec.schemaChangeOption) }
-        for option in options where [PostgresOptions.typesOption, PostgresOptions.clockOption].contains(option.name) {
-            try shards?.versions.requireUpgraded(for: option.name)
-        }
         let count: Int = asked.replicas
         guard cluster == nil, count > 1, !asked.isOnAllWorkers else { return }
         throw LeibrixError(

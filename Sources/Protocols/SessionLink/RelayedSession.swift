@@ -21,7 +21,7 @@ package final class RelayedSession: TextSession {
     /// Whether the answer to a request has yet to end.
     package private(set) var isRunning = true
     package private(set) var isOpen = true
-    /// nil unless the opening asks for reports, and at a worker of a release that has none.
+    /// nil unless the opening asks for reports.
     package private(set) var report: SessionReport?
     /// Of the statement that the last request parsed; nil without reports.
     package private(set) var mayHaveEffects: Bool?

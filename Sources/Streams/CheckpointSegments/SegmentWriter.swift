@@ -8,7 +8,6 @@ package struct SegmentWriter {
     private let number: Int
     private let disk: any Disk
     private let path: SegmentPath
-    private let writesPatches: Bool
     private let previous: SegmentIndex
     /// The previous segments that are worth keeping where they are, by part and key.
     private var reusable: [[String]: StoredSegment] = [:]
@@ -18,28 +17,14 @@ package struct SegmentWriter {
     private var writtenBytes = 0
 
     /// Without `previous` everything is written. Parts that share a file must follow each other.
-    package init(
-        checkpoint number: Int, previous: SegmentIndex?, writesPatches: Bool, disk: any Disk,
-        path: @escaping SegmentPath
-    ) {
-        (self.number, self.disk, self.path, self.writesPatches) = (number, disk, path, writesPatches)
+    package init(checkpoint number: Int, previous: SegmentIndex?, disk: any Disk, path: @escaping SegmentPath) {
+        (self.number, self.disk, self.path) = (number, disk, path)
         self.previous = previous ?? SegmentIndex()
         reader = SegmentReader(path)
         guard let previous else { return }
         let retainedMax = previous.fullBytes * SegmentLimits.retainedFactorMax + SegmentLimits.retainedBytesFree
         guard previous.written.values.reduce(0, +) <= retainedMax else { return }
-        var needed: [Int: Int] = [:]
-        for extent in previous.segments.lazy.flatMap(\.extents) {
-            needed[extent.checkpoint, default: 0] += extent.count
-        }
-        for segment in previous.segments where writesPatches || segment.patches.isEmpty {
-            // Without patches, segments move out of files that are mostly obsolete, so that those can be deleted. With
-            // them that would make the checkpoint after a large load nearly a full one: the bound above has to do.
-            let home = segment.base.checkpoint
-            let isWorthKeeping = writesPatches || needed[home, default: 0] * 2 >= previous.written[home, default: 0]
-            guard isWorthKeeping else { continue }
-            reusable[[segment.part, segment.key]] = segment
-        }
+        for segment in previous.segments { reusable[[segment.part, segment.key]] = segment }
     }
 
     /// Whether `keep` will take this segment.
@@ -79,7 +64,7 @@ package struct SegmentWriter {
     }
 
     private mutating func patch(from old: StoredSegment, to bytes: [UInt8]) -> [UInt8]? {
-        guard writesPatches, old.patches.count < SegmentLimits.patchesMax,
+        guard old.patches.count < SegmentLimits.patchesMax,
             bytes.count >= SegmentLimits.patchedBytesMin, bytes.count <= old.length * 2
         else { return nil }
         let room = bytes.count / 2 - old.patches.reduce(0) { $0 + $1.count }

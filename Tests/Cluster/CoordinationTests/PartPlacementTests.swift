@@ -60,14 +60,6 @@ private struct Placer {
         #expect(placer.decide().isEmpty)
     }
 
-    @Test func anOlderWorkerGetsNoPart() {
-        var placer = Placer(workers: 2)
-        placer.workers["w1"]?.hostsParts = false
-        for task in tasks { placer.declare(task) }
-        placer.settle()
-        #expect(tasks.allSatisfy { placer.location($0) == "w2" })
-    }
-
     @Test func newDatabasesAvoidTheTenantsOthersAndThenStay() {
         var placer = Placer(workers: 3)
         placer.homes["t"] = HomeRecord(origin: "o", primary: HomeRecord.Copy(worker: "w1", id: "c"))
@@ -116,10 +108,5 @@ private struct Placer {
         var report = WorkerReport(name: "w", address: "a")
         report.parts[HomeID("t", part)] = PartStatus(copy: "c", isServing: true)
         #expect(WorkerReport(json: report.json) == report)
-        report.hostsParts = false
-        #expect(WorkerReport(json: report.json)?.hostsParts == false)
-        #expect(WorkerReport(json: report.json)?.readsPackedSegments == true)
-        let earlier = JSON.object(report.json.members?.filter { $0.name != "packed_segments" } ?? [])
-        #expect(WorkerReport(json: earlier)?.readsPackedSegments == false)
     }
 }

@@ -103,7 +103,6 @@ import Waiting
         var report = WorkerReport(name: "a", address: "")
         report.periods = ["t/d#0": placement.periods(at: "a")]
         #expect(WorkerReport(json: try JSON.parse(report.json.text()))?.periods == ["t/d#0": [.min, -3, 20_000]])
-        #expect(WorkerReport(json: ["name": "old", "address": "", "serving": [:]])?.periods == nil)
     }
 
     @Test func aStatementAsksTheHoldersOfItsRangeAndThenTheirReplicas() {

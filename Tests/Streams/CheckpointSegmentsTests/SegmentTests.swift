@@ -77,7 +77,7 @@ import Waiting
                 #expect(throws: LeibrixError.self) { try reader.readParts(index ?? SegmentIndex()) }
             }
             var writer = SegmentWriter(
-                checkpoint: number, previous: index, writesPatches: true, disk: LinuxDisk(), path: path)
+                checkpoint: number, previous: index, disk: LinuxDisk(), path: path)
             try writer.add("part", "key", bytes)
             let stored = try #require(SegmentIndex(manifest: .object(try writer.finish().members)))
             var reader = SegmentReader(path)

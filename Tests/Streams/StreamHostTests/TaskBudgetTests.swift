@@ -39,7 +39,7 @@ import Testing
 
     @Test(arguments: 0..<seeds) func yieldingChangesNoResult(seed: UInt64) throws {
         let cores = seed % 3 == 2 ? 2 : 1
-        let plain = try SeededHost { ($0.cores, $0.hasIncrementalCheckpoints) = (cores, false) }
+        let plain = try SeededHost { $0.cores = cores }
         let yielding = try SeededHost {
             ($0.cores, $0.timeSliceMS, $0.taskClock) = (cores, 1, SeededHost.jumpingClock(seed: seed))
         }

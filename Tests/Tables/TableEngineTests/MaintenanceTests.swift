@@ -64,7 +64,6 @@ import Testing
         store.freezeFull(in: f.engine, horizon: f.engine.oldestSnapshot) {
             _ = try? f.run { try f.insert(-1, 0, $0) }
             reader = try? f.begin()
-            return false
         }
         #expect(store.locked { $0.groups[0].frozen != nil })
         f.engine.maintain()

@@ -10,7 +10,6 @@ import http.client
 import json
 import os
 import shutil
-import socket
 import subprocess
 import sys
 import threading
@@ -67,20 +66,16 @@ def create(database):
 
 
 def create_in_tenant_home(database):
-    """While a worker of the release before reports itself, which knows no homes but tenants'."""
-    closed = socket.socket()
-    closed.bind(("127.0.0.1", 0))
-    address = f"127.0.0.1:{closed.getsockname()[1]}"
-    report = {"name": "old", "address": address, "draining": True, "version": "0.3.0", "serving": {}}
-    etcd("put", "leibrix/workers/old", json.dumps(report))
-    try:
-        until(lambda: one(admin, "SELECT count(*) FROM leibrix.workers") == 3)
-        assert "worker old runs an older release" in command("move-database", "t", "a").stderr
-        create(database)
-    finally:
-        etcd("deleterange", "leibrix/workers/old")
-    until(lambda: one(admin, "SELECT count(*) FROM leibrix.workers") == 2)
-    closed.close()
+    """Writes the default tenant's entry for the database as release 0.3 did, which knew no homes but tenants'."""
+    key = "leibrix/data/records/tenants/default/quota"
+    record = json.loads(base64.b64decode(etcd("range", key)["kvs"][0]["value"]))
+    record["value"].setdefault("databases", []).append({"name": database, "owner": "admin"})
+    etcd("put", key, json.dumps(record, separators=(",", ":")))
+    # A leader reads the records only when it is elected.
+    etcd("deleterange", "leibrix/leader")
+    until(lambda: etcd("range", "leibrix/leader").get("kvs"))
+    until(lambda: not failure(connect, database))
+    connect(database).execute("CREATE TABLE ledger (n int)")
     assert database not in homes()
 
 

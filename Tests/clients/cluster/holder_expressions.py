@@ -61,6 +61,19 @@ QUERIES = [f"SELECT {key}, sum(cents) FROM sales GROUP BY 1 ORDER BY 1" for key 
     # A holder would lose the seconds of this offset.
     "SELECT seen::text, concat(seen) FROM sales WHERE id < 3 ORDER BY id",
 ]
+LISTED = ", ".join(str(number) for number in range(0, 4000, 2))
+# Each has partials or lookups of its own at the holders.
+ACCELERATED = [
+    "SELECT shop, min(url), max(url) FILTER (WHERE paid), max(nullif(url, url)) FROM sales GROUP BY 1 ORDER BY 1",
+    "SELECT shop, arg_max(url, id), arg_min(cents, id) FILTER (WHERE paid) FROM sales GROUP BY 1 ORDER BY 1",
+    "SELECT arg_max(weight, id), arg_min(url, id) FROM sales WHERE shop = 9",
+    "SELECT shop, sum(seen - day::timestamptz)::text, avg(day + price * INTERVAL '1 hour' - day::timestamp)::text"
+    " FROM sales WHERE id < 900 GROUP BY 1 ORDER BY 1",
+    f"SELECT shop, sum(cents) FROM sales WHERE cents IN ({LISTED}) GROUP BY 1 ORDER BY 1",
+    f"SELECT shop, count(*) FILTER (WHERE id NOT IN ({LISTED})) FROM sales GROUP BY 1 ORDER BY 1",
+    f"SELECT sum(cents) FROM sales WHERE id IN ({LISTED})",
+    f"SELECT id FROM sales WHERE id IN ({LISTED}) ORDER BY id DESC LIMIT 3",
+]
 
 
 def agrees(session: psycopg.Connection, sql: str) -> None:
@@ -82,7 +95,7 @@ with cluster:
         admin.execute(f"REFRESH DATASET {dataset}")
     until(lambda: one(admin, "SELECT bool_and(serving) FROM leibrix.assignments"))
     admin.execute("SET TimeZone = 'Europe/Berlin'")
-    for query in QUERIES:
+    for query in QUERIES + ACCELERATED:
         check(query, partial(agrees, admin, query))
 
     @checked

@@ -100,8 +100,6 @@ with running:
         postgres.execute("CREATE TABLE sunk (id int, serial serial PRIMARY KEY)")
         produce("b", -1)
         cluster = Cluster(PROGRAM, f"{FOLDER}/cluster")
-        for worker in cluster.workers:
-            worker.command.append("--replicated-incremental-checkpoints=true")
         with cluster:
             tenant = cluster.tenant("t", f"hosts = ['{broker.address}', '127.0.0.1:{postgres.port}']")
             for sql in [

@@ -52,7 +52,7 @@ def keeps_its_snapshot(append, catalog, source):
 
 
 duckdb.sql("CREATE TABLE wanted AS " + " UNION ALL ".join(f"({visits.day_rows(day)})" for day in range(DAYS)))
-OPTIONS = ("--auto-rollups=false", "--dataset-memory=600KB", "--packed-segments=false")
+OPTIONS = ("--auto-rollups=false", "--dataset-memory=400KB")
 with Server(program, f"{folder}/server", *OPTIONS) as server:
 
     @checked

@@ -121,12 +121,12 @@ with Server(program, f"{folder}/server", "--result-cache=0", "--plan-by-cost=fal
         assert "max_scan_rows" in str(refusal(capped, joined + "< 500"))
 
     @checked
-    def earlier_names():
-        """the switches of the rules that key sets replace turn them off"""
+    def turned_off():
+        """disabled_rewrites turns key sets off, and refuses the names of the rules that they have replaced"""
         session = server.connect()
-        for name in "range of a header''s keys", "partners fetched by key", "join built on its smaller side":
-            session.execute(f"SET disabled_rewrites = '{name}'")
-            assert "Key Set" not in analyzed(session), name
+        assert "key sets" in str(refusal(session, "SET disabled_rewrites = 'partners fetched by key'"))
+        session.execute("SET disabled_rewrites = 'key sets'")
+        assert "Key Set" not in analyzed(session)
 
 
 done()

@@ -67,7 +67,7 @@ struct ClusterSessions {
     }
 
     private var otherWorkers: [WorkerReport] {
-        tables.homes.view.workers.filter { $0.name != tables.homes.member.name && $0.sessionBlock != nil }
+        tables.homes.view.workers.filter { $0.name != tables.homes.member.name }
     }
 
     private func owners(of number: Int32) -> [WorkerReport] {

@@ -46,8 +46,6 @@ final class TaskHosts: PartEngines {
         var streams = TenantParts.streams(home.tenant, configuration, storage, rules, nil)
         // A task's watermark must be that of its log's end. Tasks, not cores, share the work.
         (streams.taskRole, streams.timeSliceMS, streams.cores) = (.task(context), 0, 1)
-        // No release that has tasks lacks these formats.
-        (streams.packsLog, streams.hasIncrementalCheckpoints) = (true, true)
         let database = try database(of: tenant)
         let store = try StreamDefinitions(storage, worker: principals.store, nil)
         let host = try StreamHost(streams, store: store, database: database, isWaiting: true)

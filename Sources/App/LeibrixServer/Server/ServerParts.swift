@@ -222,7 +222,7 @@ package final class ServerParts: Sendable {
                     principals.tenant(name) ?? TenantRecord(name: name), nil, configuration, directory)
             })
         (shards.storesSubqueries, shards.parts) = (configuration.features.storesSubqueries, PartCounters(metrics))
-        if Environment.variables["LEIBRIX_FAULT"] == "earlier-stages" { shards.stageVersion = .first }
+        if Environment.variables["LEIBRIX_FAULT"] == "earlier-stages" { shards.stageVersion = .previous }
         shards.breaksOffAnswers = Environment.variables["LEIBRIX_FAULT"] == "broken-answers"
         return shards
     }
@@ -239,7 +239,6 @@ package final class ServerParts: Sendable {
             memoryBudgetBytes: Int64(configuration.datasetMemory), epochsMax: { principals.tenant($0)?.maxEpochs },
             faultPoint: Environment.variables["LEIBRIX_FAULT"])
         datasets.learnsRollups = configuration.features.autoRollups
-        datasets.packsSegments = configuration.features.packsSegments
         (datasets.restsWhenIdle, datasets.resume) = (cluster == nil, configuration.features.resume)
         datasets.jdbc = configuration.integrations.jdbc.runtime
         datasets.access = { rules.access(of: $0) }

@@ -72,7 +72,7 @@ package final class TenantParts: Sendable {
         let (storage, folder) = try Self.storage(tenant, name, directory, cluster, isReplica: isReplica)
         (homeID, self.folder) = (tenant.home(of: name), folder)
         let isHome = tenant.name == TenantRecord.defaultName && name == nil
-        var tableOptions = try Self.tables(tenant, name, configuration, folder, storage.disk, isHome: isHome, cluster)
+        var tableOptions = try Self.tables(tenant, name, configuration, folder, storage.disk, isHome: isHome)
         tableOptions.borrowDiskSpace = { DiskReserve(directory).borrow() }
         archive = try DatabaseArchiving(tenant, name, configuration, tableOptions, home: storage.home)
         tables = archive.tables
@@ -230,7 +230,7 @@ package final class TenantParts: Sendable {
 
     private static func tables(
         _ tenant: TenantRecord, _ database: String?, _ configuration: Configuration, _ directory: String,
-        _ disk: any Disk, isHome: Bool, _ cluster: HomeKeeper?
+        _ disk: any Disk, isHome: Bool
     ) throws(LeibrixError) -> TableEngineConfiguration {
         try disk.createDirectory(directory)
         var tables = TableEngineConfiguration()
@@ -240,8 +240,6 @@ package final class TenantParts: Sendable {
         tables.hasFreeMemory = { FreeMemory.allows($0) }
         tables.loadsIndexesBehind = true
         tables.allocatesLogLate = !isHome || configuration.gateways != nil
-        let (isWanted, isAlone) = (configuration.features.packsSegments, cluster == nil)
-        tables.packsSegments = { [weak cluster] in isWanted && (isAlone || cluster?.view.readsPackedSegments == true) }
         tables.disk = disk
         tables.fault = Environment.variables["LEIBRIX_FAULT"]
         return tables
@@ -267,9 +265,6 @@ package final class TenantParts: Sendable {
         streams.usesJIT = configuration.features.usesStreamJIT
         streams.allocatesLogLate = true
         streams.variables = configuration.variables
-        // During a rolling upgrade a replicated log may be opened by a standby of the release before.
-        streams.packsLog = streams.disk is LinuxDisk
-        streams.hasIncrementalCheckpoints = streams.packsLog || configuration.features.replicatesIncrementalCheckpoints
         streams.timeSliceMS = configuration.features.streamTimeSliceMS
         streams.secrets = { rules.secrets(of: tenant) }
         streams.checkPlace = { (place) throws(LeibrixError) in try rules.check(place, of: tenant) }

@@ -24,14 +24,13 @@ extension TenantService {
     package func createDatabase(_ database: DatabaseRecord, of tenant: String, copying source: String?) throws(LeibrixError) {
         var database = database
         database.id = HomeFolder.makeID()
-        if let homes, try DatabaseLifecycle(tenants: self, homes: homes).create(database, of: tenant, copying: source) {
-            return
+        if let homes {
+            return try DatabaseLifecycle(tenants: self, homes: homes).create(database, of: tenant, copying: source)
         }
         let storage = try storage(of: tenant)
-        if homes != nil { try open(TenantPlace(tenant)).coordinator?.claimHome() }
         try changing { () throws(LeibrixError) in
             let folder = DataLayout.folder(of: database.name, in: storage.folder)
-            // A session at another worker may have made it since the statement looked.
+            // Another session may have made it since the statement looked.
             guard self.principals.tenant(tenant)?.database(database.name) == nil else {
                 throw Self.exists(database.name)
             }

@@ -87,6 +87,7 @@ public struct Arguments: Sendable {
     }
 
     private static func unknown(_ word: String, _ flags: [Flag], _ settings: Bool) -> LeibrixError {
+        if settings, let refusal = RemovedSettings.refusal(of: word) { return refusal }
         let known = flags.map { "--\($0.name)" } + (settings ? Setting.table.map(\.flag) : [])
         return LeibrixError(.configuration, "there is no flag \(word)", hint: suggestion(for: word, among: known, what: "flags") ?? "See --help.")
     }

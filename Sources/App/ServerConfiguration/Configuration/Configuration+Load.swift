@@ -50,7 +50,8 @@ extension Configuration {
     }
 
     fileprivate static func unknown(_ name: String, _ place: String) -> LeibrixError {
-        LeibrixError(
+        if let refusal = RemovedSettings.refusal(of: name, in: place) { return refusal }
+        return LeibrixError(
             .configuration, "there is no setting \(name)", detail: place,
             hint: suggestion(for: name, among: Setting.table.map(\.name), what: "settings"))
     }
@@ -90,6 +91,7 @@ extension Configuration.Loaded {
                 continue
             }
             guard let setting = byVariable[name] else {
+                if let refusal = RemovedSettings.refusal(of: name) { throw refusal }
                 let meant = suggestion(for: name, among: Array(byVariable.keys), what: "variables")
                 throw LeibrixError(.configuration, "there is no setting for variable \(name)", hint: meant)
             }

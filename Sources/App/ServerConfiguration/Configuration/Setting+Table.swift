@@ -112,9 +112,6 @@ extension Setting {
         Setting(
             "stream_time_slice", \.features.streamTimeSliceMS, .duration,
             "How long a stream may work on one push before it yields to the others; 0 for no limit."),
-        Setting(
-            "replicated_incremental_checkpoints", \.features.replicatesIncrementalCheckpoints, .boolean,
-            "Whether streams in a cluster write incremental checkpoints, which a standby of 0.3 cannot read."),
         Setting("reactors", \.reactors, .count(1...256), default: "half the processors, two at least", "Event loops that serve connections."),
         Setting("memory", \.memory, .bytes, default: "40 % of memory", "Working memory of all statements together."),
         Setting("dataset_memory", \.datasetMemory, .bytes, default: "50 % of memory", "Memory that epochs of datasets may fill."),
@@ -122,9 +119,6 @@ extension Setting {
         Setting(
             "result_cache", \.features.resultCache, .bytes,
             "Cached results of each tenant. They count against its memory, and take an eighth of that at most."),
-        Setting(
-            "packed_segments", \.features.packsSegments, .boolean,
-            "Whether new segments of datasets and tables get the packed encodings, which earlier releases cannot read."),
         Setting(
             "auto_rollups", \.features.autoRollups, .boolean,
             "Whether rollups are chosen from the queries that are seen."),

@@ -23,9 +23,6 @@ public struct TenantFeatures: Sendable {
     public var usesStreamJIT: Bool = true
     /// 0 turns task budgets off.
     public var streamTimeSliceMS: Int = 20
-    /// For streams that a standby mirrors. Others always write incremental checkpoints.
-    public var replicatesIncrementalCheckpoints: Bool = false
-    public var packsSegments: Bool = true
     /// These two are limits of each database.
     public var queuedStatementsMax: Int = 1_024
     public var executorsMax: Int = 256

@@ -67,7 +67,7 @@ public final class ClusterFeed: Sendable {
 
     private func message(_ changed: some Sequence<String>, isAll: Bool, _ tenant: String, _ state: State) -> JSON? {
         let name = ControlKey.part(tenant)
-        let exact = [keys.replicas, keys.home(tenant), keys.assignments + name, keys.leader, keys.partPlacer]
+        let exact = [keys.replicas, keys.home(tenant), keys.assignments + name]
         let prefixes = [
             keys.workers, keys.drained, "\(keys.assignments)\(name)/", "\(keys.sets)\(name)/",
             "\(keys.parts)\(name)/", "\(keys.wanted)\(name)/", "\(keys.spreads)\(name)/",

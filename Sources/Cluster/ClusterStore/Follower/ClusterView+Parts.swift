@@ -74,17 +74,6 @@ extension ClusterView {
         return (record(of: home)?.primary.flatMap { map.workers[$0.worker] }.map { [$0] } ?? [], [])
     }
 
-    /// Why parts cannot have homes of their own yet, during an upgrade; nil when they can.
-    public var obstacleToParts: String? {
-        if let old = workers.first(where: { !$0.hostsParts }) { return "worker \(old.name) runs an older release" }
-        // Without a leader the last one counts: an election is no reason to refuse.
-        return partPlacer == nil || leader ?? partPlacer != partPlacer
-            ? "the leading master runs an older release" : nil
-    }
-
-    /// Whether any worker that may become a standby can open tables with packed segments.
-    public var readsPackedSegments: Bool { !workers.isEmpty && workers.allSatisfy(\.readsPackedSegments) }
-
     static func beingRestored(_ home: HomeID) -> LeibrixError {
         LeibrixError(
             .notReady, "\(home) is being restored",

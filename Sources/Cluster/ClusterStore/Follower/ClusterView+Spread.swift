@@ -34,7 +34,7 @@ extension ClusterView {
         let name = LeaderRecords.name(shard)
         return SpreadRead.Cluster(
             placement: spreadPlacements[shard] ?? SpreadPlacement(),
-            held: map.workers.compactMapValues { $0.periods.map { $0[name] ?? [] } }, shunned: shunned)
+            held: map.workers.mapValues { $0.periods[name] ?? [] }, shunned: shunned)
     }
 
     /// As `PeriodCopy.label`; nil for a dataset that is gone.

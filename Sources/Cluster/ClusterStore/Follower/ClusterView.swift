@@ -12,8 +12,6 @@ public struct ClusterView: Sendable {
     /// Datasets that are defined, and what is READY of them.
     public private(set) var datasets: [TenantName: ReadySummary] = [:]
     public private(set) var leader: String?
-    /// The last leader that placed parts.
-    private(set) var partPlacer: String?
     private var assignments: [String: [String]] = [:]
     /// Of the datasets that are spread by date, by their shards.
     private(set) var spreadGranularities: [TenantName: Granularity] = [:]
@@ -48,6 +46,11 @@ public struct ClusterView: Sendable {
     /// Workers by name, draining ones marked.
     public var workers: [WorkerReport] { map.workers.values.sorted { $0.name < $1.name } }
 
+    /// Why running workers of unsupported releases are not among `workers`.
+    package var releaseRefusals: [LeibrixError] {
+        reports.sorted { $0.key < $1.key }.compactMap(\.value.releaseRefusal)
+    }
+
     public mutating func hear(_ news: ClusterNews, keys: ClusterKeys) {
         switch news {
         case .all(let entries, _):
@@ -78,7 +81,7 @@ public struct ClusterView: Sendable {
                 map.loaded(LeaderRecords.name(dataset), token: set.token, by: worker)
             }
         } else if let name = ClusterKeys.tail(key, after: keys.workers) {
-            reports[name] = value.flatMap { try? JSON.parse($0) }.flatMap { WorkerReport(json: $0) }
+            reports[name] = value.flatMap { WorkerReport(text: $0) }
             tell(name)
         } else if let name = ClusterKeys.tail(key, after: keys.drained) {
             if value == nil { drained.remove(name) } else { drained.insert(name) }
@@ -96,8 +99,6 @@ public struct ClusterView: Sendable {
             map.wanted[home] = value
         } else if let shard = ClusterKeys.tail(key, after: keys.spreads).flatMap(LeaderRecords.dataset) {
             spreadPlacements[shard] = value.flatMap { try? JSON.parse($0) }.map { SpreadPlacement(json: $0) }
-        } else if key == keys.partPlacer {
-            partPlacer = value
         } else if key == keys.replicas {
             replicas = value.flatMap { Int($0) } ?? 1
         } else if key == keys.leader {
@@ -154,7 +155,7 @@ public struct ClusterView: Sendable {
     }
 
     private mutating func tell(_ name: String) {
-        guard var report = reports[name] else { return map.workerGone(name) }
+        guard var report = reports[name], report.releaseRefusal == nil else { return map.workerGone(name) }
         if drained.contains(name) { report.isDraining = true }
         map.worker(report)
     }

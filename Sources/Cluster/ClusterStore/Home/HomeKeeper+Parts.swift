@@ -5,15 +5,11 @@ internal import EtcdClient
 
 extension HomeKeeper {
     /// Has the leader place these parts, each of which then opens on an empty folder. Those that exist, or were
-    /// dropped, stay as they are. Throws `notReady` during an upgrade.
+    /// dropped, stay as they are.
     public func declare(_ homes: [HomeID]) throws(LeibrixError) {
         for home in homes {
             var stored = try stored(home)
             guard stored.record == nil else { continue }
-            if let obstacle = view.obstacleToParts {
-                throw LeibrixError(
-                    .notReady, "\(home) cannot be placed: \(obstacle)", hint: "Finish upgrading the cluster first.")
-            }
             var record = HomeRecord(origin: try validPart(of: home).id, primary: nil)
             record.term = 0
             do throws(LeibrixError) { try stored.replace(with: record) } catch {

@@ -14,6 +14,8 @@ final class Leader: Sendable {
         var spreads: SpreadMachine
         var drained: Set<String> = []
         var reports: [String: WorkerReport] = [:]
+        /// By worker of an unsupported release: the answer to its requests. It is not among `reports`.
+        var refusals: [String: LeibrixError] = [:]
         /// Requests by the revision that made them, which is their order.
         var requests: [Int64: EtcdEntry] = [:]
         var homes: [String: HomeRecord] = [:]
@@ -87,7 +89,12 @@ final class Leader: Sendable {
         let value: String? = if case .put(let entry) = change { entry.value } else { nil }
         state.parts.apply(change.key, value, keys)
         if let name = ClusterKeys.tail(change.key, after: keys.workers) {
-            if let report = value.flatMap({ try? JSON.parse($0) }).flatMap({ WorkerReport(json: $0) }) {
+            let report: WorkerReport? = value.flatMap { WorkerReport(text: $0) }
+            if let refusal = report?.releaseRefusal, state.refusals[name] == nil {
+                Log.error("leader.worker-refused", .text("error", refusal.description))
+            }
+            state.refusals[name] = report?.releaseRefusal
+            if let report, report.releaseRefusal == nil {
                 state.reports[name] = report
             } else {
                 state.reports[name] = nil
@@ -172,16 +179,15 @@ final class Leader: Sendable {
         let keys = store.keys
         let records = state.withLock { $0.records }
         let decided: Result<LeaderRecords.Change, LeibrixError> = EtcdControlStore.caught { () throws(LeibrixError) in
+            let worker = String(request.key.dropFirst(keys.requests.count).prefix { $0 != "/" })
+            if let refusal = state.withLock({ $0.refusals[worker] }) { throw refusal }
             switch LeaderRequest(request.value) {
             case .define(let definitions): return try records.define(definitions, keys)
-            case .ready(let proposal):
-                let worker = String(request.key.dropFirst(keys.requests.count).prefix { $0 != "/" })
-                let isOutdated: Bool = state.withLock { $0.reports[worker]?.knowsVersions == false }
-                return try records.ready(proposal, keys, floor: store.fence, from: worker, isOutdated: isOutdated)
+            case .ready(let proposal): return try records.ready(proposal, keys, floor: store.fence, from: worker)
             case nil: throw LeibrixError(.protocolViolation, "the request cannot be read", hint: "Bring all masters and workers to one version.")
             }
         }
-        let answer = LeaderAnswer(decided.flatMap { $0.refusal.map(Result.failure) ?? .success($0.token) })
+        let answer = LeaderAnswer(decided.map(\.token))
         let key = keys.answers + request.key.dropFirst(keys.requests.count)
         let change = (try? decided.get()) ?? LeaderRecords.Change()
         do throws(LeibrixError) {

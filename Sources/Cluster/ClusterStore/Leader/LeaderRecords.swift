@@ -15,8 +15,6 @@ struct LeaderRecords: Sendable {
     private(set) var placements: [TenantName: SpreadPlacement] = [:]
     /// The largest token of a dataset that was dropped. One of the same name goes on from there, so that no worker's old copy passes for it.
     private var droppedToken: Int64 = 0
-    /// Of the datasets that workers of releases before 0.8 have loaded.
-    private var undigested: [TenantName: UndigestedRule] = [:]
 
     /// What is to be written, and then to be told to `done`.
     struct Change: Sendable {
@@ -26,9 +24,6 @@ struct LeaderRecords: Sendable {
         fileprivate var placements: [TenantName: SpreadPlacement?] = [:]
         /// Of the READY set that the answer tells of.
         var token: Int64 = 0
-        /// The answer, where the request is refused although something is written.
-        var refusal: LeibrixError?
-        fileprivate var undigested: [TenantName: UndigestedRule] = [:]
     }
 
     init() {}
@@ -55,9 +50,7 @@ struct LeaderRecords: Sendable {
         for (dataset, set) in change.sets {
             if set == nil { droppedToken = max(droppedToken, sets[dataset]?.token ?? 0) }
             sets[dataset] = set
-            if set == nil { undigested[dataset] = nil }
         }
-        undigested.merge(change.undigested) { $1 }
     }
 
     private mutating func store(_ path: String, _ value: String?) { (values[path], parsed[path]) = (value, value.flatMap { ControlRecord(etcdValue: $0) }) }
@@ -141,10 +134,9 @@ struct LeaderRecords: Sendable {
             hint: "Drop one, or ask an administrator to raise max_datasets.")
     }
 
-    /// `floor`: what every new token is above. `isOutdated`: the worker runs a release before 0.8.
+    /// `floor`: what every new token is above.
     func ready(
-        _ proposal: LeaderRequest.Proposal, _ keys: ClusterKeys, floor: Int64, from worker: String? = nil,
-        isOutdated: Bool = false
+        _ proposal: LeaderRequest.Proposal, _ keys: ClusterKeys, floor: Int64, from worker: String? = nil
     ) throws(LeibrixError) -> Change {
         guard case .dataset(let record)? = parsed[ControlKey.dataset(proposal.dataset).path],
             record.createdMicros == proposal.createdMicros
@@ -152,12 +144,7 @@ struct LeaderRecords: Sendable {
         let (old, floor) = (sets[proposal.dataset], max(floor, droppedToken + 1))
         let rows = EpochSet.rows(proposal.epochs)
         var change = Change()
-        let ruling: UndigestedRule.Decision =
-            isOutdated && lacksSnapshots(record.spec)
-            ? decideUndigested(proposal, of: record.spec, from: worker ?? "", &change)
-            : .ordinary(ReadyRule.decide(old?.ready, proposed: proposal.mark, rows: rows, known: proposal.known))
-        guard case .ordinary(let decision) = ruling else { return reloading(record, after: change, keys) }
-        switch decision {
+        switch ReadyRule.decide(old?.ready, proposed: proposal.mark, rows: rows, known: proposal.known) {
         case .copy(let token):
             change.token = token
             if record.spec.isSpread, let old, case let set = old.sized(by: proposal.epochs), set != old {
@@ -183,40 +170,6 @@ struct LeaderRecords: Sendable {
                 change.operations.append(.put(keys.set(key), whole.text))
             }
         }
-        return change
-    }
-
-    /// Of the kinds of catalogs that releases before 0.8 have.
-    private func lacksSnapshots(_ spec: DatasetSpec) -> Bool {
-        guard case .catalog(let catalog)? = parsed[ControlKey.catalog(spec.catalog).path] else { return false }
-        return [.postgres, .mysql, .starrocks, .flightsql, .trino, .jdbc].contains(catalog.type)
-    }
-
-    private func decideUndigested(
-        _ proposal: LeaderRequest.Proposal, of spec: DatasetSpec, from worker: String, _ change: inout Change
-    ) -> UndigestedRule.Decision {
-        let (mark, ready): (String, ReadySet?) = (proposal.mark ?? "", sets[proposal.dataset]?.ready)
-        let revision: Int64 = DatasetSpec.parts(ofMark: mark).revision
-        guard revision >= spec.revision else {
-            return .ordinary(.refuse(reason: "all copies were asked to load again while this one was loaded"))
-        }
-        var rule: UndigestedRule = undigested[proposal.dataset] ?? UndigestedRule()
-        defer { change.undigested[proposal.dataset] = rule }
-        return rule.decide(
-            ready, proposed: mark, rows: EpochSet.rows(proposal.epochs), known: proposal.known, from: worker,
-            isOfNewRevision: revision > DatasetSpec.parts(ofMark: ready?.mark ?? "").revision)
-    }
-
-    /// A REFRESH at the worker tries again after this refusal, and then loads the new revision.
-    private func reloading(_ record: DatasetRecord, after decided: Change, _ keys: ClusterKeys) -> Change {
-        let next: ControlRecord = .dataset(DatasetRecord(spec: record.spec.reloaded(), createdMicros: record.id))
-        var change: Change = decided
-        change.values[next.key.path] = .some(next.etcdValue)
-        change.operations = [.put(keys.records + next.key.path, next.etcdValue)]
-        change.refusal = LeibrixError(
-            .serializationFailure,
-            "dataset \"\(record.spec.name)\": its copies may differ, and a worker of an earlier release cannot compare them",
-            hint: "All copies are loaded again by themselves.")
         return change
     }
 

@@ -100,6 +100,14 @@ public final class Master: Sendable {
     }
 
     private func campaign(_ lease: Int64) throws(EtcdError) -> Election.Event {
+        // A leader that refused every worker would stop the cluster, so a master of their release keeps the lead.
+        let refusals: [LeibrixError?] = try client.get(.prefix(keys.workers)).entries.map {
+            WorkerReport(text: $0.value)?.releaseRefusal
+        }
+        if let refusal = refusals.first ?? nil, refusals.allSatisfy({ $0 != nil }) {
+            Log.error("master.cannot-lead", .text("error", refusal.description))
+            return .tick
+        }
         try keys.noticeRestoredSnapshot(client)
         _ = try client.transact(if: [.createRevision(keys.generation, 0)], [.put(keys.generation, "1")])
         let generation = try client.get(.key(keys.generation)).entries.first.flatMap { Int64($0.value) } ?? 1

@@ -18,7 +18,7 @@
 //   homes/{tenant}                   where its tables and streams are; workers change it by compare-and-set
 //   parts/{tenant}/{part}            the same for a database or a stream task with a home of its own
 //   wanted/{tenant}/{part}           the worker that is to serve it; written by the leader, or for an administrator's move
-//   part-placer                      the last value of `leader` whose master places parts; older releases do not
+//   part-placer                      a copy of `leader`, without which workers of 0.8 give no part a home
 //   restore                          how far an unfinished `cluster restore` has come
 //   requests/{worker}/{number}       what a worker asks the leader for, under the worker's lease
 //   answers/{worker}/{number}        the leader's answer, under the same

@@ -204,7 +204,7 @@ public struct HomeState: Sendable {
     private func able(_ workers: [String: WorkerReport]) -> [String] {
         guard let own = workers[worker] else { return [] }
         let able = workers.values.filter { $0.name != worker && !$0.isDraining && $0.link != nil && !$0.isOlder(than: own) }
-        return able.filter { part == nil || $0.hostsParts }.map(\.name)
+        return able.map(\.name)
     }
 
     private func sharesZone(_ other: String, _ workers: [String: WorkerReport]) -> Bool {

@@ -29,7 +29,7 @@ public struct PartPlacement: Sendable {
     public mutating func decide(homes: [String: HomeRecord], workers: [String: WorkerReport], nowMS: Int64) -> [Change]
     {
         let live = parts.filter { !$0.value.isDropped }
-        let candidates = Set(workers.values.filter { !$0.isDraining && $0.hostsParts }.map(\.name))
+        let candidates = Set(workers.values.filter { !$0.isDraining }.map(\.name))
         var next = wanted.filter { live[$0.key] != nil }
         if !candidates.isEmpty {
             placeTasks(live.filter { $0.key.part?.kind == .task }, on: candidates, workers, &next)

@@ -54,7 +54,7 @@ public struct SpreadMachine: Sendable {
 
     /// Before each round of decisions, with the running workers and the names of all spread datasets.
     public mutating func observe(_ reports: [WorkerReport], datasets: Set<String>, nowMS: Int64) {
-        var running = Dictionary(reports.filter { $0.periods != nil }.map { ($0.name, $0) }) { $1 }
+        var running = Dictionary(reports.map { ($0.name, $0) }) { $1 }
         for report in reports where report.isStopping { running[report.name]?.isDraining = true }
         for (name, report) in workers where running[name] == nil {
             // One that was draining is not expected back.

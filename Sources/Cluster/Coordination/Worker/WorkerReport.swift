@@ -11,7 +11,7 @@ public struct WorkerReport: Sendable, Hashable {
     public var version: String
     /// The READY set of each dataset that it serves, by `tenant/dataset`: the set's token.
     public var serving: [String: Int64]
-    /// Where other processes of the cluster reach it for anything else; nil for a release without homes.
+    /// Where other processes of the cluster reach it for anything else.
     public var link: String?
     /// Tenants whose tables and streams it serves.
     public var homes: Set<String> = []
@@ -27,15 +27,9 @@ public struct WorkerReport: Sendable, Hashable {
     public var zone: String?
     /// It got SIGTERM. Unlike a drained one it is expected back, and gives up only its periods.
     public var isStopping = false
-    /// False for a release in which only tenants have homes.
-    public var hostsParts = true
-    /// False for a release that refuses segments with packed columns.
-    public var readsPackedSegments: Bool = true
-    /// False for a release that knows datasets only by their names, and has no numbered versions.
-    public var knowsVersions: Bool = true
-    /// Of each dataset that is spread by date, the periods in its memory; nil for a release without such datasets.
-    public var periods: [String: Set<Int64>]? = [:]
-    /// Which `SessionNumbers` are its own; nil for a release in which every worker counts from 1.
+    /// Of each dataset that is spread by date, the periods in its memory.
+    public var periods: [String: Set<Int64>] = [:]
+    /// Which `SessionNumbers` are its own; nil if it has never reached the store to claim any.
     public var sessionBlock: Int?
 
     public init(
@@ -55,7 +49,7 @@ public struct WorkerReport: Sendable, Hashable {
         home.part == nil ? homes.contains(home.tenant) : parts[home]?.isServing ?? false
     }
 
-    public func holds(_ period: Int64, of dataset: String) -> Bool { periods?[dataset]?.contains(period) == true }
+    public func holds(_ period: Int64, of dataset: String) -> Bool { periods[dataset]?.contains(period) == true }
 
     /// The id of its newest whole copy.
     public func copy(of home: HomeID) -> String? { home.part == nil ? copies[home.tenant] : parts[home]?.copy }
@@ -70,13 +64,26 @@ public struct WorkerReport: Sendable, Hashable {
     var release: [Int] { version.split(separator: ".").prefix(2).compactMap { Int($0) } }
     func isOlder(than other: WorkerReport) -> Bool { release.lexicographicallyPrecedes(other.release) }
 
+    /// A rolling upgrade is supported from the previous release only.
+    private static let previousRelease: [Int] = [0, 8]
+
+    /// Why the cluster neither uses nor answers this worker; nil if its release is supported.
+    package var releaseRefusal: LeibrixError? {
+        guard !release.isEmpty, release.lexicographicallyPrecedes(Self.previousRelease) else { return nil }
+        let previous: String = Self.previousRelease.map { String($0) }.joined(separator: ".")
+        return LeibrixError(
+            .notSupported, "worker \(name) runs \(version), and a rolling upgrade starts from \(previous)",
+            hint: "Upgrade all nodes to \(previous) first. Or stop them all, install this release, and start them.")
+    }
+
     public var json: JSON {
         [
             "name": .string(name), "address": .string(address), "capacity_bytes": .integer(capacityBytes), "used_bytes": .integer(usedBytes),
             "draining": .bool(isDraining), "version": .string(version), "link": .optional(link), "homes": .array(homes.sorted().map { .string($0) }),
             "copies": .object(copies.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }),
-            "parts": hostsParts ? PartStatus.json(parts) : .null,
-            "periods": periodsJSON, "packed_segments": .bool(readsPackedSegments), "versions": .bool(knowsVersions),
+            "parts": PartStatus.json(parts), "periods": periodsJSON,
+            // Without "versions", nodes of 0.8 take the worker for one of 0.7.
+            "versions": true,
             "marks": CopyMark.json(marks), "stalled": .array(stalled.sorted().map { .string($0) }),
             "zone": .optional(zone), "stopping": .bool(isStopping),
             "session_block": .optional(sessionBlock.map { Int64($0) }),
@@ -85,9 +92,7 @@ public struct WorkerReport: Sendable, Hashable {
     }
 
     private var periodsJSON: JSON {
-        guard let periods else { return .null }
-        return .object(
-            periods.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string(PeriodList.text($0.value))) })
+        .object(periods.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string(PeriodList.text($0.value))) })
     }
 
     public init?(json: JSON) {
@@ -99,17 +104,17 @@ public struct WorkerReport: Sendable, Hashable {
         link = json["link"]?.string
         homes = Set(json["homes"]?.array?.compactMap(\.string) ?? [])
         for member in json["copies"]?.members ?? [] { copies[member.name] = member.value.string }
-        hostsParts = json["parts"]?.array != nil
-        readsPackedSegments = json["packed_segments"]?.bool ?? false
-        knowsVersions = json["versions"]?.bool ?? false
         parts = PartStatus.all(in: json["parts"])
         marks = CopyMark.all(in: json["marks"])
         stalled = Set(json["stalled"]?.array?.compactMap(\.string) ?? [])
         zone = json["zone"]?.string
         sessionBlock = json["session_block"]?.integer.map { Int($0) }
         isStopping = json["stopping"]?.bool ?? false
-        periods = json["periods"]?.members.map { members in
-            Dictionary(members.map { ($0.name, PeriodList.periods($0.value.string ?? "")) }) { $1 }
+        for member in json["periods"]?.members ?? [] {
+            periods[member.name] = PeriodList.periods(member.value.string ?? "")
         }
     }
+
+    /// Reads the value of a worker's key.
+    package init?(text: String) { self.init(json: (try? JSON.parse(text)) ?? .null) }
 }

@@ -66,7 +66,7 @@ extension GatewayConnection {
         } else {
             let limit = min(deadline, socket.loop.nowNanos &+ GatewayLimits.loginNanos)
             next = try await WorkerConnection(
-                candidate, startupPacket(for: candidate), secret: secret, tls: configuration.workers, on: socket.loop,
+                candidate, startupPacket(), secret: secret, tls: configuration.workers, on: socket.loop,
                 deadline: limit)
         }
         if let worker { parked.append(worker) }

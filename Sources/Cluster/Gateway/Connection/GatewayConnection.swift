@@ -74,10 +74,9 @@ final class GatewayConnection {
     }
 
     /// `startup` with more settings, each as a name and a value that end with NUL. Of two values the later one counts.
-    func startupPacket(for worker: WorkerReport, adding settings: String = "") -> [UInt8] {
-        // An earlier release would take it for a setting of the client's.
-        let own: String = worker.sessionBlock == nil ? "" : "\(SessionOpening.connectionSetting)\0\(identifier)\0"
-        let body: [UInt8] = Array(startup.dropFirst(4).dropLast()) + Array((settings + own).utf8) + [0]
+    func startupPacket(adding settings: String = "") -> [UInt8] {
+        let connection: String = "\(SessionOpening.connectionSetting)\0\(identifier)\0"
+        let body: [UInt8] = Array(startup.dropFirst(4).dropLast()) + Array((settings + connection).utf8) + [0]
         return (0..<4).map { UInt8(truncatingIfNeeded: (body.count + 4) >> (24 - $0 * 8)) } + body
     }
 

@@ -30,7 +30,7 @@ struct WorkerProbe: Sendable {
         }
     }
 
-    /// A refusal is an answer too: earlier releases do not know the request.
+    /// Only silence or a broken link counts as a failure: a worker that sends an error is alive.
     private func ping() async -> Bool {
         let (view, deadline) = (directory.view, loop.nowNanos &+ GatewayLimits.probeNanos)
         guard let report = view.map.workers[worker] else { return false }

@@ -176,7 +176,7 @@ extension GatewayConnection {
             session = replicas.connections.remove(at: at)
         } else {
             let worker = try await WorkerConnection(
-                replica, startupPacket(for: replica, adding: ReplicaConnection.settings(for: purpose)), secret: secret,
+                replica, startupPacket(adding: ReplicaConnection.settings(for: purpose)), secret: secret,
                 tls: configuration.workers,
                 on: socket.loop, deadline: socket.loop.nowNanos &+ GatewayLimits.loginNanos,
                 probe: probe(replica.name))

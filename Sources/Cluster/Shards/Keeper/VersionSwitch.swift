@@ -43,19 +43,8 @@ package final class VersionSwitch: Sendable {
         (self.configuration, self.member, self.datasets, self.client) = (configuration, member, datasets, client)
     }
 
-    /// A running worker that would lose the records' bindings and options, if there is one.
-    package var outdatedWorker: String? { configuration.view().workers.first { !$0.knowsVersions }?.name }
-
-    /// Throws `notSupported` during an upgrade from a release before 0.8.
-    package func requireUpgraded(for feature: String) throws(LeibrixError) {
-        guard let worker = outdatedWorker else { return }
-        throw LeibrixError(
-            .notSupported, "worker \(worker) runs a release without \(feature)", hint: "Finish the upgrade first.")
-    }
-
     /// Returns when no worker begins a statement on the old version any more.
     package func replace(by next: NextVersion, check: @escaping Check) async throws(LeibrixError) {
-        try requireUpgraded(for: "new versions of sharded and spread datasets")
         let incoming: DatasetRecord = try await datasets.admitIncoming(next, worker: member.name)
         let key: TenantName = incoming.spec.key
         defer { datasets.endWait(for: key) }

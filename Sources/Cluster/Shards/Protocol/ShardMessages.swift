@@ -16,20 +16,20 @@ enum ShardFrame: UInt8 {
 
 /// A stage is a piece of a plan, whose calls its holder binds by name. Only a worker of the same version is
 /// sure to compute what the asking one has planned.
-package enum StageVersion: Int, Sendable {
-    /// Of releases up to 0.6. Only tests make a worker claim it.
-    case first = 1
+package struct StageVersion: Sendable {
     /// Raise it when a stage's bytes, an aggregate's state, or the meaning or presence of a function changes.
-    case current = 2
+    package static let current = StageVersion(number: 3)
+    /// For tests of a rolling upgrade.
+    package static let previous = StageVersion(number: current.number - 1)
 
     private static let stage: String = "stage"
 
-    /// A request's "do". The version is part of it, since version 1 ignores unknown members and refuses unknown actions.
-    func encoded(_ action: String) -> String {
-        action == Self.stage && self != .first ? "\(action) \(rawValue)" : action
-    }
+    private let number: Int
 
-    /// Throws `protocolViolation` for a stage of another version, after which workers of every release ask another copy.
+    /// A request's "do", which includes the version if it asks for a stage.
+    func encoded(_ action: String) -> String { action == Self.stage ? "\(action) \(number)" : action }
+
+    /// Throws `protocolViolation` for a stage of another version, after which the asking worker tries another copy.
     func decoded(_ action: String) throws(LeibrixError) -> String {
         guard action.hasPrefix(Self.stage) else { return action }
         guard action == encoded(Self.stage) else {

@@ -49,8 +49,6 @@ public struct DatasetEngineConfiguration: Sendable {
     public var placedPeriods: @Sendable (_ dataset: TenantName) -> Set<Int64>? = { _ in nil }
     /// Whether rollups are chosen from the queries that are seen.
     public var learnsRollups = true
-    /// Whether new epochs may get the packed encodings. Their files stay on this worker.
-    public var packsSegments: Bool = true
     /// Whether the engine rests while its process is idle. Otherwise it looks for work every `DatasetLimits.tickMS`,
     /// which a cluster's state and a simulated clock need.
     package var restsWhenIdle: Bool = false

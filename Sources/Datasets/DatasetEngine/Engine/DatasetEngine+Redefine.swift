@@ -58,22 +58,12 @@ extension DatasetEngine {
         LeibrixError(.objectInUse, "dataset \"\(key.name)\" is being replaced", hint: "Wait for that statement to end.")
     }
 
-    /// Gives it the key of its new name. That waits for a refresh that runs. Workers of releases before 0.8 know no
-    /// other rename, and load the dataset again.
+    /// Gives a single server's dataset the key of its new name, after a running refresh has ended.
     public func renameDataset(
-        _ key: TenantName, to name: String, keepsEpochs: Bool,
+        _ key: TenantName, to name: String,
         check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
     ) async throws(LeibrixError) {
         let target = TenantName(key.tenant, name)
-        guard keepsEpochs else {
-            try await ddlPool.run { [self] () throws(LeibrixError) in
-                var spec = try requireWhole(key)
-                (spec.name, spec.binding) = (name, DatasetBinding())
-                try withNewID { (id) throws(LeibrixError) in try admit(spec, newID: id) }
-                try drop(key)
-            }
-            return request(target, isForced: false, waiter: nil)
-        }
         try await holdLane(key, check: check)
         try await ddlPool.run { [self] () throws(LeibrixError) in
             var holder = key

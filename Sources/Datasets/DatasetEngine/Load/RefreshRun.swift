@@ -195,7 +195,7 @@ struct RefreshRun: Sendable {
     ) throws(LeibrixError) -> Bool {
         let common: JSON = [
             "do": "load", "catalog": catalog.json, "table": Loader.table(dataset.spec), "dataset": dataset.record.json,
-            "now_ms": .integer(engine.nowMS), "packs": .bool(engine.configuration.packsSegments),
+            "now_ms": .integer(engine.nowMS),
         ]
         let members: [JSON.Member] = (common.members ?? []) + (options.members ?? [])
         try engine.configuration.check(catalog)

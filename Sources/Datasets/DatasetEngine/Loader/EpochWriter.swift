@@ -13,7 +13,6 @@ struct EpochWriter {
     let segments: SegmentReader
     let directory: String
     let isConfined: Bool
-    let packs: Bool
     let engine: EngineLine
 
     /// Files by the key of their epoch.
@@ -27,7 +26,7 @@ struct EpochWriter {
         _ group: [PlannedEpoch], _ connection: Connection, _ files: inout [Int64: [SegmentSummary]]
     ) throws(LeibrixError) {
         let columns = plan.columns.map { RelationColumn($0.name, $0.type) }
-        let options = SegmentWriterOptions(metadata: ["dataset": plan.dataset.name], packs: packs) {
+        let options = SegmentWriterOptions(metadata: ["dataset": plan.dataset.name], packs: true) {
             [engine] bytes throws(LeibrixError) in
             try engine.reserve(bytes)
         }

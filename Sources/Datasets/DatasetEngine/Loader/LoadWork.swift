@@ -46,10 +46,9 @@ struct LoadWork {
         planner.comparison = comparison
         var plan = try planner.plan(found, connection)
         try service.link.send(["plan": plan.outline.json])
-        let packs = request["packs"]?.bool ?? false
         var answer = try service.link.receive()
         while answer?["do"]?.string == "estimate" {
-            let sample = SizeSample(plan: plan, isConfined: isConfined, packs: packs, connection: connection)
+            let sample = SizeSample(plan: plan, isConfined: isConfined, connection: connection)
             try service.link.send(["bytes": .integer(sample.estimatedBytes())])
             answer = try service.link.receive()
         }
@@ -60,7 +59,7 @@ struct LoadWork {
         }
         let writer = EpochWriter(
             plan: plan, threads: threads, memoryBytes: bytes, segments: service.segments,
-            directory: folder, isConfined: isConfined, packs: packs, engine: EngineLine(service.link))
+            directory: folder, isConfined: isConfined, engine: EngineLine(service.link))
         let files = try writer.write(connection)
         let violation = try keyViolation(plan, files, record)
         try recheck(found, poll, record)

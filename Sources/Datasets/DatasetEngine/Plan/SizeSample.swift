@@ -9,7 +9,6 @@ internal import DuckDBKit
 struct SizeSample {
     let plan: LoadPlan
     let isConfined: Bool
-    let packs: Bool
     let connection: Connection
 
     func estimatedBytes() throws(LeibrixError) -> Int64 {
@@ -76,7 +75,7 @@ struct SizeSample {
     private func write(_ query: String?) throws(LeibrixError) -> (rows: Int64, bytes: Int64) {
         let writer = try SegmentWriter(
             directory: LoaderDatabase.notes(of: connection), name: "sample",
-            columns: plan.columns.map { RelationColumn($0.name, $0.type) }, options: SegmentWriterOptions(packs: packs))
+            columns: plan.columns.map { RelationColumn($0.name, $0.type) }, options: SegmentWriterOptions(packs: true))
         if let query { try connection.copy(query, into: writer, isConfined: isConfined) }
         let files = try writer.finish()
         return (Int64(files.reduce(0) { $0 + $1.rows }), Int64(files.reduce(0) { $0 + $1.bytes }))

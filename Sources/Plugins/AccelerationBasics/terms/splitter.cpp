@@ -394,8 +394,7 @@ bool TermSplitter::IsExtreme(const BoundAggregateExpression &call) const {
 	if (name != "min" && name != "max" && name != "any_value") {
 		return splits_exactly && (name == "bool_and" || name == "bool_or");
 	}
-	// Workers of an earlier release have no measure of texts.
-	bool is_text = type.id() == LogicalTypeId::VARCHAR && EqualsByBytes(type) && !dataset->sharding;
+	bool is_text = type.id() == LogicalTypeId::VARCHAR && EqualsByBytes(type);
 	return IsMeasureType(type) || (is_text && (splits_exactly || IsOpaque(*call.children[0], false)));
 }
 
@@ -441,10 +440,9 @@ void TermSplitter::SplitCall(Bound &expression) {
 		call.filter = nullptr;
 	} else if (auto role = is_plain && IsOfDataset(call) ? ExtremeOfArgument(call) : std::nullopt;
 	           role && IsMeasureType(call.children[1]->return_type)) {
-		// A value with few others is grouped by, with its best order. Workers of an earlier release have no pairs.
+		// A value with few others is grouped by, with its best order.
 		auto &value = call.children[0], &order = call.children[1];
-		if ((splits_exactly || IsOpaque(*value, false)) && !dataset->sharding &&
-		    CanPair(order->return_type, value->return_type)) {
+		if ((splits_exactly || IsOpaque(*value, false)) && CanPair(order->return_type, value->return_type)) {
 			auto term = aggregate.Add(*role, OnlyWhere(call.filter, MakePair(context, order->Copy(), value->Copy())));
 			order = OrderOfPair(Reference(term), order->return_type);
 			value = ValueOfPair(Reference(term), value->return_type);

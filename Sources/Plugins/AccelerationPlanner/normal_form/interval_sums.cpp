@@ -84,8 +84,8 @@ private:
 } // namespace
 
 void SumIntervalsByParts(RuleContext &context) {
-	// Workers of an earlier release lack the functions, and a declared rollup's measures are its own calls.
-	if (context.state.declares || context.state.facts->HasRowsElsewhere()) {
+	// A declared rollup's measures are its own calls.
+	if (context.state.declares) {
 		return;
 	}
 	EachPlace(context.root, [&](LogicalPlan &plan) {

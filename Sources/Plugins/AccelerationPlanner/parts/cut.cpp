@@ -304,6 +304,7 @@ void CutParts(RuleContext &context) {
 	EachExpression(plan, [&](Bound &expression) {
 		has_long_list = has_long_list || AnyPart(*expression, [](auto &part) { return LongListOf(part) != nullptr; });
 	});
+	// NarrowHolders chooses the shards and periods to ask by IN.
 	if (has_long_list) {
 		ExpandLongLists(plan);
 		context.Changed();

@@ -86,7 +86,6 @@ SentDimensions WriteAggregate(MemoryStream &stream, const EpochAggregate &aggreg
 	writer.WriteProperty(106, "has_exact_keys", aggregate.has_exact_keys);
 	writer.WriteProperty(107, "top_groups", top_groups);
 	writer.WriteProperty(108, "top_measure", aggregate.top.measure);
-	// A worker of an earlier release refuses the field.
 	writer.WritePropertyWithDefault(109, "has_dimensions", !dimensions.IsEmpty(), false);
 	binary.End();
 	return dimensions;
@@ -155,8 +154,8 @@ vector<KernelResult> AskOnce(ClientContext &context, const EpochAggregate &aggre
 			break;
 		}
 	}
-	// Partials by the join's key can succeed where this did not: every release has them, they need no memory for the
-	// dimension, and may be smaller.
+	// Partials by the join's key can succeed where this did not: they need no memory for the dimension, and may be
+	// smaller.
 	dimensions.Suspend(context, aggregate.relation);
 	throw BinderException("lbx:replan the holders of \"%s\" could not look up its dimensions", aggregate.relation);
 }

@@ -110,7 +110,8 @@ static bool CastsAlike(const BoundCastExpression &cast) {
 // A holder binds calls and casts anew, by their names, in the statement's dialect and without the session.
 static bool BindsAlike(ClientContext &context, const Expression &expression, bool is_translated) {
 	auto is_at_holders = [](const auto &function) {
-		return !function.function_info && !IsPlannerFunction(function.name);
+		// Of the planner's functions, only the pair of arg_min and arg_max is computed from a holder's rows alone.
+		return !function.function_info && (function.name == "lbx_pair" || !IsPlannerFunction(function.name));
 	};
 	bool is_alike = true;
 	// The passes put most aggregates and windows over the dialect's types in by hand.

@@ -45,7 +45,6 @@ const Pass PASSES[] = {
 	{"series_order", KeepSeriesOrder, nullptr, nullptr},
 	{"outer_values", PlanCorrelatedSubqueries, nullptr, nullptr},
 	{"samples", nullptr, SeedSamples, nullptr},
-	{"long_lists", nullptr, ExpandListsForShards, nullptr},
 	{"lost_digits", nullptr, RejectLostDigits, nullptr},
 	// Before other passes change the expressions that it compares.
 	{"term_plans", nullptr, UseGinTerms, nullptr, FOR_SPEED},

@@ -36,7 +36,6 @@ PlanPass OrderSideEffects;
 PlanPass KeyNestedBounds;
 PlanPass PackSummedNumerics;
 PlanPass ShareJsonPaths;
-PlanPass ExpandListsForShards;
 
 // Whether it gathers its values as they come, like array_agg without ORDER BY.
 bool TakesRowsInOrder(const duckdb::BoundAggregateExpression &call);

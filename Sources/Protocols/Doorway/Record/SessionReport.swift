@@ -37,8 +37,7 @@ package struct SettingValues: Sendable {
 }
 
 package struct SessionReport: Sendable {
-    /// The startup setting that asks for reports, and the name under which they come. Workers of earlier releases
-    /// accept it as a custom setting, which they would not under `leibrix.`.
+    /// The startup setting that asks for reports, and the name under which they come.
     package static let name: String = "lbx.session_report"
     /// Follows each Parse, with `on` or `off`.
     package static let effectsName: String = "lbx.statement_effects"

@@ -164,7 +164,6 @@ extension FlightCall {
                 await session.waitForPendingQueries()
                 try await session.withLink(in: session.catalogTransaction, for: stream) {
                     link async throws(LeibrixError) in
-                    try link.requireReports()
                     try await atomically(link) { () async throws(LeibrixError) in _ = try await link.sql.query(sql) }
                 }
             } catch {

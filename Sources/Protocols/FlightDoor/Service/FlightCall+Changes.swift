@@ -88,7 +88,6 @@ extension FlightCall {
             }
         }
         func perform(_ link: FlightSession.Link) async throws(LeibrixError) {
-            if words.first == "set" || words.contains("set_config") { try link.requireReports() }
             // Rows that cannot be stored undo their statement. An import is not transactional.
             if statement.rows.count == 1, !statement.returnsRows || words.first == "import" {
                 return try await run(link.sql)

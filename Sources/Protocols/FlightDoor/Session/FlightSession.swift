@@ -20,14 +20,6 @@ final class FlightSession: @unchecked Sendable {
         fileprivate var isInTransaction = false
 
         fileprivate init(_ sql: RelayedSession) { self.sql = sql }
-
-        /// Without reports a setting would reach this link alone.
-        func requireReports() throws(LeibrixError) {
-            guard sql.report == nil else { return }
-            throw LeibrixError(
-                .notReady, "settings cannot be changed over Flight at a worker of an earlier release",
-                hint: "Finish the upgrade of the workers, and connect again.")
-        }
     }
 
     let login: Login

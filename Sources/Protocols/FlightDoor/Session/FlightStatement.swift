@@ -40,8 +40,7 @@ struct FlightStatement {
 
     /// Call it after `resultSchema`: which function is called may depend on the types of the bound values.
     mutating func noteReports(_ session: RelayedSession) {
-        // A worker of an earlier release reports nothing.
-        mayHaveEffects = session.mayHaveEffects ?? (words.contains("returning") || words.first == "call")
+        mayHaveEffects = session.mayHaveEffects == true
         settings = session.report?.current ?? SettingValues()
     }
 

@@ -40,7 +40,7 @@ public final class StageGather: @unchecked Sendable {
     /// All shards have answered, or the statement is to fail. The first call counts.
     public func finish(_ error: LeibrixError? = nil) {
         guard let error else { return unsafe lbx_gather_finish(handle, nil, false) }
-        // The holder lacks the memory, or is of an earlier release and cannot read the stage.
+        // The holder lacks the memory, or cannot read the stage.
         let mayReplan: Bool = error.sqlState == "53200" || error.sqlState == "XX000" && error.code != .brokenInvariant
         let code: String = error.code.rawValue
         unsafe lbx_gather_finish(handle, "\(code)/\(error.sqlState)" + error.codedText.dropFirst(code.count), mayReplan)

@@ -94,13 +94,8 @@ extension SettingDefinition {
 
     private func rewrites(_ value: String) throws(LeibrixError) -> String {
         let known: [String] = PlanRewrite.switches
-        // Earlier releases had these switches for what key sets now do.
-        let replaced: Set<String> = [
-            "range of a header's keys", "partners fetched by key", "join built on its smaller side",
-        ]
         let given: [String] = value.lowercased().split(separator: ",").map {
-            let name: String = $0.split(whereSeparator: \.isWhitespace).joined(separator: " ")
-            return replaced.contains(name) ? "key sets" : name
+            $0.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         }
         for name in given where !name.isEmpty && !known.contains(where: { $0.lowercased() == name }) {
             throw invalid(name, hint: "Available values: \(known.joined(separator: ", ")).")

@@ -22,7 +22,6 @@ public final class CheckpointStore: Sendable {
     public let keep: Int
     private let alsoKept = Lock<Int?>(nil)
     private let disk: any Disk
-    private let writesPatches: Bool
     /// Called before each step with its name; a test throws here to crash.
     let fault: @Sendable (String) throws(LeibrixError) -> Void
 
@@ -32,10 +31,9 @@ public final class CheckpointStore: Sendable {
     }
 
     package init(
-        directory: String, keep: Int, disk: any Disk = LinuxDisk(), writesPatches: Bool = false,
+        directory: String, keep: Int, disk: any Disk = LinuxDisk(),
         fault: @escaping @Sendable (String) throws(LeibrixError) -> Void
     ) throws(LeibrixError) {
-        self.writesPatches = writesPatches
         self.directory = directory
         self.keep = max(keep, 0)
         self.disk = disk
@@ -97,7 +95,7 @@ public final class CheckpointStore: Sendable {
         try disk.removeTree(folder)
         try disk.createDirectory(folder)
         var segments = SegmentWriter(
-            checkpoint: number, previous: previous?.index, writesPatches: writesPatches, disk: disk, path: path)
+            checkpoint: number, previous: previous?.index, disk: disk, path: path)
         var writer = StateWriter()
         for part in parts {
             try fault("part")

@@ -1,6 +1,6 @@
 // The rows of views and buffers in checkpoints. docs/contributing/formats/stream-checkpoints.md has the layouts.
 //
-//   host/N.rows        incremental: a manifest of segments. Otherwise the rows themselves (`WholeRows`)
+//   host/N.rows        a manifest of segments. Earlier releases also wrote the rows themselves (`WholeRows`)
 //   host/N.segments    the segments and patches that checkpoint N wrote; later checkpoints may need them
 //
 // A view's segments are those of its `RowSet`. A buffer's are its pages, named by their checksums, since a full page
@@ -47,13 +47,7 @@ struct RowCheckpoints {
         let (disk, parts) = (host.configuration.disk, parts(lateSinks: lateSinks))
         // Views count their changes from here on: if this fails, the next checkpoint writes everything.
         let previous = host.state.withLock { $0.rowSegments.take() }
-        guard host.configuration.hasIncrementalCheckpoints else {
-            let bytes = WholeRows.encode(parts)
-            try disk.replaceFile("\(folder)/\(number).rows", with: bytes)
-            return (bytes.count, bytes.count)
-        }
-        var writer = SegmentWriter(
-            checkpoint: number, previous: previous, writesPatches: true, disk: disk, path: segmentPath)
+        var writer = SegmentWriter(checkpoint: number, previous: previous, disk: disk, path: segmentPath)
         var objects: [JSON] = []
         for (object, part) in parts { objects.append(try write(part, of: object, &writer)) }
         let index = try writer.finish()

@@ -1,4 +1,4 @@
-// All rows of views and buffers in one file, as every release reads them.
+// Reads the checkpoints of earlier releases that have all rows of views and buffers in one file.
 //
 //   u32 count, then each: u8 kind · u64 object · u64 position · u32 bytes · bytes; then u32 CRC-32C of all before
 //   kinds: 1 view, 3 buffer, 2 buffer as version 1 wrote it
@@ -9,36 +9,6 @@ internal import StreamEngine
 internal import WriteAheadLog
 
 enum WholeRows {
-    static func encode(_ parts: [(object: Int64, part: RowCheckpoints.Part)]) -> [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.append(integer: UInt32(parts.count))
-        // A part is written in place, since a view may have hundreds of megabytes.
-        for (object, part) in parts {
-            if case .view = part { bytes.append(1) } else { bytes.append(3) }
-            bytes.append(integer: UInt64(bitPattern: object))
-            let head = bytes.count
-            bytes += repeatElement(0, count: 12)
-            let position = append(part, to: &bytes)
-            bytes.store(integer: UInt64(bitPattern: position), at: head)
-            bytes.store(integer: UInt32(bytes.count - head - 12), at: head + 8)
-        }
-        bytes.append(integer: LogChecksum.crc32c(bytes, from: 0))
-        return bytes
-    }
-
-    /// Returns the part's position.
-    private static func append(_ part: RowCheckpoints.Part, to bytes: inout [UInt8]) -> Int64 {
-        switch part {
-        case .view(let view): return view.save(to: &bytes)
-        case .buffer(let buffer, let start):
-            let saved = buffer.saved(from: start)
-            bytes.append(integer: UInt64(bitPattern: saved.lostThrough))
-            bytes.append(integer: UInt32(saved.rows.count))
-            for (page, rows) in saved.rows { BatchCoding.append(page.batch(rows, added: true), to: &bytes) }
-            return saved.durable
-        }
-    }
-
     /// The checksum has been verified, so what cannot be decoded is of other columns, and fails one object.
     static func load(_ bytes: [UInt8], _ host: StreamHost) throws(LeibrixError) -> RowCheckpoints.Loaded {
         let (objects, views, buffers) = host.state.withLock { ($0.objects, $0.views, $0.buffers) }

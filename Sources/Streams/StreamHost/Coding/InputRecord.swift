@@ -23,13 +23,13 @@ enum InputRecord {
     static let beginKind = LogKind(rawValue: 8)
     static let cutKind = LogKind(rawValue: 9)
 
-    static func rows(micros: Int64, object: Int64, position: String, _ batches: [Batch], packing: Bool) -> [UInt8] {
+    static func rows(micros: Int64, object: Int64, position: String, _ batches: [Batch]) -> [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(batches.reduce(32 + position.utf8.count) { $0 + BatchCoding.byteCount($1) })
         bytes.append(integer: UInt64(bitPattern: micros))
         bytes.append(integer: UInt64(bitPattern: object))
         bytes.append(text: position)
-        for batch in batches { BatchCoding.append(batch, to: &bytes, packing: packing) }
+        for batch in batches { BatchCoding.append(batch, to: &bytes, packing: true) }
         return bytes
     }
 

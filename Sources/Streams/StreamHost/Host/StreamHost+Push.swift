@@ -32,7 +32,7 @@ extension StreamHost {
             log == nil
             ? []
             : InputRecord.rows(
-                micros: 0, object: object.number, position: position, batches, packing: configuration.packsLog)
+                micros: 0, object: object.number, position: position, batches)
         let check = { () throws(LeibrixError) in
             if let refusal = self.state.withLock({ $0.refusal }) { throw refusal }
             try self.checkRows(batches, for: source)

@@ -56,8 +56,7 @@ extension StreamHost {
         try configuration.disk.createDirectory(directory)
         try configuration.disk.createDirectory(directory + "/host")
         let checkpoints = try CheckpointStore(
-            directory: directory + "/checkpoints", keep: StreamHostLimits.checkpointsKept, disk: configuration.disk,
-            writesPatches: configuration.hasIncrementalCheckpoints
+            directory: directory + "/checkpoints", keep: StreamHostLimits.checkpointsKept, disk: configuration.disk
         ) { _ in }
         checkpointStore = checkpoints
         let records = try checkpointRecords(directory)

@@ -40,10 +40,6 @@ public struct StreamHostConfiguration: Sendable {
     public var keepsLog = true
     /// A new log takes no space before the first record.
     public var allocatesLogLate = false
-    /// Whether large batches are logged with `PackedIntegers`, which releases before 0.3 cannot read.
-    public var packsLog = true
-    /// Whether checkpoints write patches, which 0.3 cannot read.
-    public var hasIncrementalCheckpoints = true
     /// How long a stream may work on a record before it yields; 0: it never does.
     public var timeSliceMS = 0
     /// The sources and sinks that exist when the host opens stay away from their systems, which another server may use.

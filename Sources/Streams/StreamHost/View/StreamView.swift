@@ -219,27 +219,8 @@ final class StreamView: LiveRelation {
 
     // MARK: what a checkpoint keeps
 
-    /// Appends all rows, and returns the position they are of: u32 batches, each, then the same of rows that were taken back before they were there.
-    func save(to bytes: inout [UInt8]) -> Int64 {
-        state.withLock { state in
-            bytes.reserveCapacity(bytes.count + state.rows.count * columns.reduce(0) { $0 + $1.type.physicalWidth + 1 })
-            for isOwed in [false, true] {
-                let start = bytes.count
-                bytes.append(integer: UInt32(0))
-                var count: UInt32 = 0
-                for segment in 0..<state.rows.segmentCount {
-                    for batch in state.rows.batches(segment: segment, isOwed: isOwed) {
-                        BatchCoding.append(batch, to: &bytes)
-                        count += 1
-                    }
-                }
-                bytes.store(integer: count, at: start)
-            }
-            return state.position
-        }
-    }
-
-    /// Before anything is appended to the buffer.
+    /// Reads a view's part of `WholeRows`: u32 batches and each batch, then the same for rows that were retracted before
+    /// they arrived. Call it before anything is appended to the buffer.
     func load(position: Int64, _ bytes: [UInt8], from start: Int) throws(LeibrixError) {
         let rows = Self.empty(columns)
         var offset = start

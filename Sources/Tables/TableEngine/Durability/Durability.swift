@@ -40,7 +40,7 @@ final class Durability: Sendable {
         var logConfiguration = LogConfiguration(directory: Self.wal(directory), disk: disk, clock: configuration.clock)
         if let bytes = configuration.logSegmentBytes { logConfiguration.segmentBytes = bytes }
         logConfiguration.allocatesLate = configuration.allocatesLogLate
-        let loadFiles = LoadFiles(directory: tables, disk: disk, packs: engine.configuration.packsSegments)
+        let loadFiles = LoadFiles(directory: tables, disk: disk)
         let recovery = TableRecovery(engine, after: manifest?.commit ?? 0, loadFiles)
         let log = try WriteAheadLog(logConfiguration, from: manifest?.position) { (record) throws(LeibrixError) in
             try recovery.apply(record)

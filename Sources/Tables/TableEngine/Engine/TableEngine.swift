@@ -37,8 +37,6 @@ public struct TableEngineConfiguration: Sendable {
     public var memoryMax: Int?
     /// Whether the process can take so many more bytes without being killed, whatever `memoryMax` allows.
     package var hasFreeMemory: @Sendable (_ bytes: Int) -> Bool = { _ in true }
-    /// Whether a row group that is encoded now may get the packed encodings, which earlier releases refuse.
-    package var packsSegments: @Sendable () -> Bool = { true }
     /// If the disk is full, frees reserved space for as long as the result is kept; otherwise nil.
     package var borrowDiskSpace: @Sendable () -> (any AnyObject & Sendable)? = { nil }
     /// Opening returns before the indexes have their keys: they are loaded by a thread of their own. Reads find rows by a look at the

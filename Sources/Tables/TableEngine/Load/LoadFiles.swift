@@ -10,7 +10,6 @@ internal import Synchronization
 final class LoadFiles: Sendable {
     let directory: String
     let disk: any Disk
-    private let packs: @Sendable () -> Bool
     /// Two threads, so that one encodes while the other waits for the disk.
     private let pool = BlockingPool(name: "loads", threads: 2)
     /// The commit that names each file; `UInt64.max` while its transaction runs.
@@ -21,8 +20,8 @@ final class LoadFiles: Sendable {
 
     private static let suffix = ".load" + GroupFile.segmentSuffix
 
-    init(directory: String, disk: any Disk, packs: @escaping @Sendable () -> Bool = { false }) {
-        (self.directory, self.disk, self.packs) = (directory, disk, packs)
+    init(directory: String, disk: any Disk) {
+        (self.directory, self.disk) = (directory, disk)
     }
 
     static func isOne(_ name: String) -> Bool { name.hasSuffix(suffix) }
@@ -47,7 +46,7 @@ final class LoadFiles: Sendable {
 
     private func write(_ rows: HotRows, _ spill: GroupSpill) throws(LeibrixError) -> FrozenRows? {
         let (store, path) = (spill.store, directory + "/" + spill.file)
-        guard let encoded = try? rows.encoded(store.types, packs: packs()), case .memory(let image) = encoded.place
+        guard let encoded = try? rows.encoded(store.types), case .memory(let image) = encoded.place
         else { return nil }
         try DiskFiles.write(GroupFile.encode(image, store, label: spill.file), path, disk)
         try disk.syncDirectory(directory)

@@ -32,7 +32,7 @@ extension TableEngine {
             if dropped.contains(where: { $0.loadFile != nil || expiring.contains(store.id) }) {
                 durability?.requestCheckpoint(covering: snapshot)
             }
-            store.freezeFull(in: self, horizon: horizon, packs: configuration.packsSegments)
+            store.freezeFull(in: self, horizon: horizon)
             store.forgetLoadStamps(horizon)
         }
         if needsRoom { try? checkpoint() }
@@ -132,9 +132,11 @@ extension TableStore {
     var hasLoadFiles: Bool { locked { $0.groups.contains { $0.loadFile != nil } } }
 
     /// Encodes full groups whose rows everybody sees or nobody will. The encoding runs without the lock: such a group takes no rows.
-    func freezeFull(in engine: TableEngine, horizon: UInt64, packs: () -> Bool) {
+    /// A test commits in `beforeEncoding`.
+    func freezeFull(in engine: TableEngine, horizon: UInt64, beforeEncoding: () -> Void = {}) {
         while let (group, hot) = freezable(horizon) {
-            guard let encoded = try? hot.encoded(types, packs: packs()) else {
+            beforeEncoding()
+            guard let encoded = try? hot.encoded(types) else {
                 locked { _ in group.staysHot = true }
                 continue
             }

@@ -66,12 +66,12 @@ extension HotColumn {
 
 extension HotRows {
     /// The rows encoded; nil when there are none. Nothing may be appended meanwhile or after.
-    func encoded(_ types: [DataType], packs: Bool) throws(LeibrixError) -> FrozenRows? {
+    func encoded(_ types: [DataType]) throws(LeibrixError) -> FrozenRows? {
         let entries = ViewEntries()
         let rows = columns.first?.rows ?? 0
         guard rows > 0 else { return nil }
         let batch = Batch(rowCount: rows, columns: columns.map { $0.view(entries) }, owner: entries)
-        let builder = try RowGroupBuilder(types: types, packs: packs, packsChildren: false)
+        let builder = try RowGroupBuilder(types: types, packs: true, packsChildren: false)
         guard try builder.append(batch) == rows, let image = builder.seal() else { return nil }
         return FrozenRows(.memory(image))
     }

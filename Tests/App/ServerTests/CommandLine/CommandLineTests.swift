@@ -22,6 +22,7 @@ import Testing
         (["serv"], "Did you mean \"serve\"?"), (["serve"], "needs a data directory"), (["serve", "--data"], "needs a value"),
         (["serve", "--dta", "x"], "Did you mean \"--data\"?"), (["check-config", "--mysql", "x"], "a port"),
         (["worker"], "cluster.store is not set"), (["serve", "--cluster-name", "a"], "no setting of serve"), (["backup"], "the backup's directory is missing"),
+        (["serve", "--packed-segments=false"], "--packed-segments was removed in 0.9"),
         (["restore", "x"], "--data is missing"), (["check-config", "--threads", "0"], "1 to 1024"),
         (["check-config", "--threads", "2", "--threads=3"], "--threads stands twice"), (["sql", "--timing", "--timing"], "stands twice"),
         (["check-config", "extra"], "what is 'extra'?"), (["generate", "zsh"], "generate man"),

@@ -45,6 +45,7 @@ import Testing
 
     @Test(arguments: [
         ("thread: 3\n", "there is no setting thread", "line 1"), ("\ntls:\n  certt: x\n", "there is no setting tls.certt", "line 3"),
+        ("replicated_incremental_checkpoints: true\n", "was removed in 0.9", "line 1"),
         ("threads: many\n", "threads cannot be 'many'", "line 1"), ("pg: nowhere\n", "pg cannot be 'nowhere'", "line 1"),
         ("pg: [1]\n", "pg cannot be a list", "line 1"), ("- a\n", "a map of settings", "line 1"), ("a: *b\n", "an alias", "line 1"),
         ("threads: 1\nthreads: 2\n", "stands twice", "lines 1 and 2"), ("threads: {\n", "not YAML", "line"), ("pg: 127.0.0.1:70000\n", "pg cannot be", "line 1"),

@@ -16,9 +16,7 @@ import Testing
             try FileManager.default.createDirectory(atPath: folder.path + "/lake", withIntermediateDirectories: true)
             try Self.write(folder.path + "/lake", days: 40)
             // Less than one epoch of big, which would otherwise be held in part.
-            server = try ServerProcess(
-                dataDirectory: folder.path + "/data",
-                arguments: ["--dataset-memory", "100KB", "--packed-segments=false"])
+            server = try ServerProcess(dataDirectory: folder.path + "/data", arguments: ["--dataset-memory", "100KB"])
             let connection = try server.connect()
             try Datasets.createCatalog(connection, name: "lake", folder: folder.path + "/lake", type: "parquet")
             _ = try connection.query(
@@ -35,7 +33,7 @@ import Testing
         static func write(_ lake: String, days: Int) throws {
             try Database(DatabaseConfiguration(threads: 2)).connect().execute(
                 """
-                COPY (SELECT i AS id, 'row ' || hash(i) AS note, DATE '2024-01-01' + (i % \(days))::INTEGER AS d FROM range(200000) t(i)) TO '\(lake)/big.parquet';
+                COPY (SELECT i AS id, md5(i::text) || hash(i) AS note, DATE '2024-01-01' + (i % \(days))::INTEGER AS d FROM range(200000) t(i)) TO '\(lake)/big.parquet';
                 COPY (SELECT 1 AS id) TO '\(lake)/small.parquet'
                 """)
         }

@@ -138,7 +138,7 @@ import Testing
             guard let (version, former) = heard.served else { return }
             let start = Int64(version + world.below(18))
             let needed = Set(Self.rows(version).keys.filter { $0 >= start })
-            let held = heard.reports.mapValues { $0.periods?[Self.name] ?? [] }
+            let held = heard.reports.mapValues { $0.periods[Self.name] ?? [] }
             var read = SpreadRead(needed: needed, heard.placement, formerWorkers: former, turn: answers)
             var answered: [Int64] = []
             while case .ask(let shares) = read.next(SpreadRead.Cluster(placement: heard.placement, held: held)) {

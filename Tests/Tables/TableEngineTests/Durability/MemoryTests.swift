@@ -12,13 +12,16 @@ private enum Threads {
 }
 
 @Suite struct MemoryTests {
-    private func row(_ id: Int64) -> [Value] { [.integer(id), .integer(id % 100), .string(String(repeating: "text of row \(id), ", count: 6))] }
+    /// The text is random, so that packing does not bring the rows below the bound.
+    private func row(_ id: Int64) -> [Value] {
+        var generator = SeededGenerator(seed: UInt64(id))
+        let text = (0..<130).map { _ in UInt8.random(in: 33...126, using: &generator) }
+        return [.integer(id), .integer(id % 100), .string(String(decoding: text, as: UTF8.self))]
+    }
 
     private func bounded(_ disk: SimulatedDisk, _ bytes: Int) async throws -> TableEngine {
         var configuration = DurableBench.configuration(disk)
         configuration.memoryMax = bytes
-        // Packed, these rows would stay below the bound.
-        configuration.packsSegments = { false }
         let made = configuration
         return try await Threads.pool.run { () throws(LeibrixError) in try TableEngine(made) }
     }

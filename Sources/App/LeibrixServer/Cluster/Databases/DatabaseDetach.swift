@@ -72,11 +72,6 @@ struct DatabaseDetach {
 
     /// There is no way back from the marker, so what would keep the database closed is refused before it.
     private func checkFeasible(_ name: String, _ folder: String) throws(LeibrixError) {
-        if let obstacle = homes.view.obstacleToParts {
-            throw LeibrixError(
-                .notReady, "database \"\(name)\" cannot be moved: \(obstacle)",
-                hint: "Finish upgrading the cluster first.")
-        }
         let bytes = try Self.size(of: folder)
         guard let free = Files.freeBytes(at: tenants.directory), free < bytes * 2 else { return }
         throw LeibrixError(

@@ -20,15 +20,7 @@ struct DatabaseLifecycle {
     let tenants: TenantService
     let homes: HomeKeeper
 
-    /// False during an upgrade: the database is then to be made in the tenant's home, as older releases expect.
-    func create(_ database: DatabaseRecord, of tenant: String, copying source: String?) throws(LeibrixError) -> Bool {
-        if let obstacle = homes.view.obstacleToParts {
-            let isSourceElsewhere = tenants.principals.tenant(tenant)?.home(of: source).part != nil
-            guard isSourceElsewhere || isHomeElsewhere(tenant) else { return false }
-            throw LeibrixError(
-                .notReady, "database \"\(database.name)\" cannot be placed: \(obstacle)",
-                hint: "Finish upgrading the cluster, or create it without TEMPLATE from the first database.")
-        }
+    func create(_ database: DatabaseRecord, of tenant: String, copying source: String?) throws(LeibrixError) {
         var entry = database
         // The same, so that an entry which the store has lost can be made again from its home.
         entry.homeID = database.id
@@ -47,7 +39,6 @@ struct DatabaseLifecycle {
         }
         // So that the first commits reach two disks.
         _ = wait(Self.standbyMS) { !homes.expectsStandby || homes.view.record(of: home)?.standby != nil }
-        return true
     }
 
     /// False for a database in the tenant's home, if that is here or nowhere.

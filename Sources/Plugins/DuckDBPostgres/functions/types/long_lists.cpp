@@ -1,5 +1,4 @@
 #include "long_lists.hpp"
-#include "../../passes/passes.hpp"
 
 #include "duckdb/common/serializer/deserializer.hpp"
 #include "duckdb/common/serializer/serializer.hpp"
@@ -334,13 +333,6 @@ Bound HashedTest(Bound value, vector<Value> list) {
 
 void ExpandLongLists(LogicalOperator &plan) {
 	ListExpander().VisitOperator(plan);
-}
-
-// IN chooses the shards and periods to ask, and workers of an earlier release know nothing else.
-void ExpandListsForShards(OptimizerExtensionInput &, unique_ptr<LogicalOperator> &plan) {
-	if (ReadsShards(*plan)) {
-		ExpandLongLists(*plan);
-	}
 }
 
 void AddLongLists(Functions &functions) {

@@ -91,7 +91,7 @@ final class Checkpointer: Sendable {
         }
         let horizon = engine.snapshots.horizon(newest: engine.snapshot)
         for store in version.stores.values {
-            store.freezeFull(in: engine, horizon: horizon, packs: engine.configuration.packsSegments)
+            store.freezeFull(in: engine, horizon: horizon)
         }
         // Before the snapshot: what is known of a reader here began before it.
         let (end, bound) = (log.log.status.end.rawValue, UInt64(engine.configuration.changesBytesMax))
