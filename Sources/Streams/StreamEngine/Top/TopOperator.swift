@@ -5,51 +5,29 @@
 // can never come back, because nothing that is in ever goes away by itself.
 internal import Base
 
-final class TopOperator: Operator {
-    private let plan: TopPlan
-    private let program: Program
-    private let directory: KeyTable
+final class TopOperator: PartitionedTop {
     private let rows: RowStore
-    private let keys: Lane<Vector>
-    private let columnCount: Int
-    private let out: RowBuffer
     private let probe: RowBuffer
-    private let staged: Lane<Vector>
-    private let limit: Int
+    private let lanes = Arena()
     /// Rows that were computed, and their groups.
     private let selection: Lane<Int32>
     private let found: Lane<Memory>
     private let timers = TimerHeap()
-    private let expiry: KeyExpiry?
-    private var outRows = 0
-    private var mark = Int64.min
-    private let arena = Arena()
     /// Offset of the number of rows in a group's record; the chain is before it.
-    private let lengthOffset: Int
+    private var lengthOffset: Int { directory.stateOffset + 8 }
 
     /// Who reads its rows reads the columns `needed`.
     init(_ plan: TopPlan, child: PlanNode, needed: Set<Int>, limit: Int, next: Operator) {
-        self.plan = plan
-        self.limit = limit
-        program = ProgramCompiler.compile(plan.keys + plan.order.map(\.scalar), inputTypes: child.types)
-        let stateBytes = 16 + (plan.ttl == nil ? 0 : KeyExpiry.recordBytes)
-        directory = KeyTable(kinds: plan.keys.map { $0.type.laneKind ?? .int }, stateBytes: stateBytes, limit: limit)
-        expiry = plan.ttl.map { [directory] in KeyExpiry($0, directory, offset: directory.stateOffset + 16) }
-        lengthOffset = directory.stateOffset + 8
-        columnCount = child.kinds.count
-        let kinds = child.kinds + plan.order.map { $0.scalar.type.laneKind ?? .int }
-        rows = RowStore(kinds, needed: needed.union(columnCount..<kinds.count))
+        let kinds: [LaneKind] = plan.storedKinds(child)
+        rows = RowStore(kinds, needed: needed.union(child.kinds.count..<kinds.count))
         probe = RowBuffer(kinds)
-        out = RowBuffer(child.kinds)
-        keys = arena.lane(Vector.self, count: plan.keys.count)
-        staged = arena.lane(Vector.self, count: kinds.count)
-        selection = arena.lane(Int32.self, count: StreamLimits.chunkRowsMax)
-        found = arena.lane(Memory.self, count: StreamLimits.chunkRowsMax)
-        super.init("top", next: next)
+        selection = lanes.lane(Int32.self, count: StreamLimits.chunkRowsMax)
+        found = lanes.lane(Memory.self, count: StreamLimits.chunkRowsMax)
+        super.init("top", plan, child: child, groupBytes: 16, ttl: plan.ttl, limit: limit, next: next)
     }
 
+    override var retracts: Bool { !plan.isFinal && !plan.order.isEmpty || expiry?.ttl.retracts == true }
     override var stateBytes: Int { directory.byteCount + rows.byteCount + (expiry?.byteCount ?? 0) }
-    override var stateTTL: StateTTL? { plan.ttl }
     override var stateKeys: Int { rows.count }
     override var bounds: [OperatorBound] {
         let note = "\(plan.count) rows a group at most"
@@ -60,24 +38,16 @@ final class TopOperator: Operator {
     }
 
     override func push(_ chunk: Chunk) {
-        directory.heap.settle()
         rows.heap.settle()
-        expiry?.expire { expire($0) }
-        program.run(chunk)
-        counts.rowsIn += chunk.count
-        mark = max(mark, chunk.mark)
-        for key in 0..<plan.keys.count { keys[key] = program.result(key) }
-        for column in 0..<columnCount { staged[column] = chunk.columns[column] }
-        for index in 0..<plan.order.count { staged[columnCount + index] = program.result(plan.keys.count + index) }
+        super.push(chunk)
+    }
+
+    override func apply(_ chunk: Chunk) {
         let whole = Chunk(count: chunk.count, columns: staged)
         var count = 0
-        for row in 0..<chunk.count {
-            if program.failed && program.errors[row] != 0 {
-                counts.fail(1, 9_000 + UInt16(program.errors[row]))
-            } else {
-                selection[count] = Int32(truncatingIfNeeded: row)
-                count += 1
-            }
+        for row in 0..<chunk.count where !rejectIfFailed(row) {
+            selection[count] = Int32(truncatingIfNeeded: row)
+            count += 1
         }
         let isWhole = directory.locate(keys, selection, count, into: found)
         for index in 0..<count {
@@ -88,7 +58,6 @@ final class TopOperator: Operator {
                 take(whole, Int(selection[index]), found[index])
             }
         }
-        flush()
     }
 
     private func take(_ chunk: Chunk, _ row: Int, _ key: Memory) {
@@ -163,20 +132,7 @@ final class TopOperator: Operator {
     }
 
     private func emit(_ record: Memory, _ weight: Int8) {
-        if outRows == StreamLimits.chunkRowsMax { flush() }
-        rows.read(record, columnCount, into: out.columns, first: 0, row: outRows)
-        out.weights[outRows] = weight
-        outRows += 1
-    }
-
-    private func flush() {
-        if outRows == 0 { return }
-        var chunk = out.chunk(outRows, mark: mark)
-        chunk.weights = out.weights
-        chunk.hasWeights = !plan.isFinal && !plan.order.isEmpty || expiry?.ttl.retracts == true
-        counts.rowsOut += outRows
-        outRows = 0
-        next!.push(chunk)
+        rows.read(record, columnCount, into: out.columns, first: 0, row: addOutputRow(weight: weight))
     }
 
     /// Closes the groups that no row can enter any more.
@@ -187,7 +143,7 @@ final class TopOperator: Operator {
         super.advance(watermark)
     }
 
-    private func close(_ number: Int) {
+    override func close(_ number: Int) {
         let key = directory.record(number)
         var link = key.load(directory.stateOffset, as: UInt.self)
         while link != 0 {
@@ -200,38 +156,17 @@ final class TopOperator: Operator {
         directory.remove(key, number: number)
     }
 
-    override func tick(_ now: Int64) {
-        if let expiry {
-            expiry.expire { expire($0) }
-            flush()
-            next!.settle()
-        }
-        super.tick(now)
-    }
-
-    private func expire(_ key: Memory) {
-        var link = key.load(directory.stateOffset, as: UInt.self)
-        while link != 0, plan.ttl?.retracts == true {
-            emit(Memory(address: link), -1)
-            link = Memory(address: link).next
-        }
+    override func expire(_ key: Memory) {
+        if plan.ttl?.retracts == true { emitGroup(key, weight: -1) }
         close(directory.number(of: key))
     }
 
-    override func finish() {
-        if plan.isFinal {
-            for number in 0..<directory.used where directory.isLive(directory.record(number)) {
-                var link = directory.record(number).load(directory.stateOffset, as: UInt.self)
-                while link != 0 {
-                    emit(Memory(address: link), 1)
-                    link = Memory(address: link).next
-                }
-            }
-            flush()
+    override func emitGroup(_ key: Memory, weight: Int8) {
+        var link: UInt = key.load(directory.stateOffset, as: UInt.self)
+        while link != 0 {
+            emit(Memory(address: link), weight)
+            link = Memory(address: link).next
         }
-        counts.emitted += counts.buffered
-        counts.buffered = 0
-        super.finish()
     }
 
     override func save(_ writer: inout StateWriter) {

@@ -23,4 +23,7 @@ struct TopPlan: Sendable {
     var ttl: StateTTL?
     /// Which keys decide the core.
     var partition: [Int] = []
+
+    /// The columns of a stored row: those of the input, then the values of the order.
+    func storedKinds(_ child: PlanNode) -> [LaneKind] { child.kinds + order.map { $0.scalar.type.laneKind ?? .int } }
 }
