@@ -15,7 +15,7 @@ lbx_re2 *lbx_re2_new(const char *pattern, size_t size, size_t groups, size_t mem
 	options.set_log_errors(false);
 	options.set_max_mem(memory_max);
 	auto regex = new lbx_re2{{re2::StringPiece(pattern, size), options}, std::vector<re2::StringPiece>(groups)};
-	if (!regex->pattern.ok()) {
+	if (!regex->pattern.ok() || groups > size_t(regex->pattern.NumberOfCapturingGroups()) + 1) {
 		delete regex;
 		return nullptr;
 	}

@@ -144,7 +144,7 @@ extension Binder {
         default: kind = .replace(texts[1], all: options.contains("g"))
         }
         let call = RegexCall(kind: kind, pattern: texts[0], ignoresCase: options.contains("i"), dotAll: options.contains("s"))
-        guard call.compiled != nil else { return nil }
+        guard call.compile() != nil else { return nil }
         return .call(.regex(call), [arguments[0]], name == "regexp_matches" || name == "regexp_full_match" ? .boolean : .varchar)
     }
 }

@@ -37,14 +37,16 @@ extension Program {
         let place = scratch.take(max(text.count, 1))
         var at = 0
         while at < text.count {
-            let width = RegexMatcher.character(bytes, at, text.count).1
+            let width = decodeCharacter(bytes, at, text.count).1
             for index in 0..<width { place.store(bytes.load(at + index, as: UInt8.self), at: text.count - at - width + index) }
             at += width
         }
         return TextRef.over(place, count: text.count)
     }
 
-    private func firstCode(_ text: TextRef) -> Int64? { text.count == 0 ? nil : Int64(RegexMatcher.character(contiguous(text), 0, text.count).0) }
+    private func firstCode(_ text: TextRef) -> Int64? {
+        text.count == 0 ? nil : Int64(decodeCharacter(contiguous(text), 0, text.count).0)
+    }
 
     private func char(_ code: Int64, _ row: Int, _ instruction: Instruction) {
         let out = registers[Int(instruction.out)]
@@ -95,7 +97,7 @@ extension Program {
         var kept = 0
         var characters: Int64 = 0
         while kept < text.count && characters < wanted {
-            kept += RegexMatcher.character(bytes, kept, text.count).1
+            kept += decodeCharacter(bytes, kept, text.count).1
             characters += 1
         }
         let missing = max(wanted - characters, 0)
@@ -107,7 +109,7 @@ extension Program {
         if !isLeft { append(bytes, 0..<kept, place, &length) }
         var at = 0
         for _ in 0..<Int(missing) {
-            let width = RegexMatcher.character(padBytes, at, pad.count).1
+            let width = decodeCharacter(padBytes, at, pad.count).1
             append(padBytes, at..<at + width, place, &length)
             at = at + width == pad.count ? 0 : at + width
         }
@@ -126,14 +128,14 @@ extension Program {
         var low = 0
         var high = text.count
         while ends & 1 != 0 && low < high {
-            let (character, width) = RegexMatcher.character(bytes, low, text.count)
+            let (character, width) = decodeCharacter(bytes, low, text.count)
             if place(of: character, others, set.count) == nil { break }
             low += width
         }
         while ends & 2 != 0 && high > low {
             var start = high - 1
             while start > low && bytes.load(start, as: UInt8.self) & 0xC0 == 0x80 { start -= 1 }
-            if place(of: RegexMatcher.character(bytes, start, text.count).0, others, set.count) == nil { break }
+            if place(of: decodeCharacter(bytes, start, text.count).0, others, set.count) == nil { break }
             high = start
         }
         return TextRef.over(bytes.advanced(by: low), count: high - low)
@@ -144,7 +146,7 @@ extension Program {
         var at = 0
         var number = 0
         while at < count {
-            let (other, width) = RegexMatcher.character(bytes, at, count)
+            let (other, width) = decodeCharacter(bytes, at, count)
             if other == character { return number }
             at += width
             number += 1
@@ -163,7 +165,7 @@ extension Program {
         var length = 0
         var at = 0
         while at < text.count {
-            let (character, width) = RegexMatcher.character(bytes, at, text.count)
+            let (character, width) = decodeCharacter(bytes, at, text.count)
             if let number = self.place(of: character, wanted, from.count) {
                 if let range = range(number, others, to.texts[row].count) { append(others, range, place, &length) }
             } else {
@@ -177,8 +179,8 @@ extension Program {
     /// The bytes of a text's character at a place, counted from 0.
     private func range(_ number: Int, _ bytes: Memory, _ count: Int) -> Range<Int>? {
         var at = 0
-        for _ in 0..<number where at < count { at += RegexMatcher.character(bytes, at, count).1 }
-        return at < count ? at..<at + RegexMatcher.character(bytes, at, count).1 : nil
+        for _ in 0..<number where at < count { at += decodeCharacter(bytes, at, count).1 }
+        return at < count ? at..<at + decodeCharacter(bytes, at, count).1 : nil
     }
 
     /// The shell's patterns: `*`, `?`, `[a-z]`, `[!a-z]`, and a backslash before what stands for itself. By bytes, as DuckDB's.
@@ -251,4 +253,14 @@ extension Program {
         }
         return row[b.count]
     }
+}
+
+/// The code point at an offset of UTF-8 text, and its length in bytes.
+func decodeCharacter(_ text: Memory, _ at: Int, _ count: Int) -> (UInt32, Int) {
+    let first = UInt32(text.load(at, as: UInt8.self))
+    let width: Int = first < 0x80 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4
+    if width == 1 || at + width > count { return (first, 1) }
+    var character: UInt32 = first & (0xFF >> UInt32(width + 1))
+    for index in 1..<width { character = character << 6 | UInt32(text.load(at + index, as: UInt8.self)) & 0x3F }
+    return (character, width)
 }

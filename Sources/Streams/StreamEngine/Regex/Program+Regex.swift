@@ -1,20 +1,21 @@
+internal import RE2Kit
+
 /// A compiled pattern and what is done with its matches, one a program.
 final class RegexRunner {
     let call: RegexCall
-    let matcher: RegexSearch
+    let matcher: RE2Matcher
     let pieces: [(text: [UInt8], group: Int?)]
     /// What is made of one row.
     var bytes: [UInt8] = []
 
     init?(_ call: RegexCall) {
-        guard let pattern = call.compiled else { return nil }
-        self.call = call
+        guard let matcher = call.compile() else { return nil }
+        (self.call, self.matcher) = (call, matcher)
         if case .replace(let text, _) = call.kind { pieces = (RegexCall.pieces(text) ?? []).map { (Array($0.text.utf8), $0.group) } } else { pieces = [] }
-        switch call.kind {
-        case .contains, .isWhole: matcher = RegexSearch(pattern, groups: [])
-        case .extract(let group): matcher = RegexSearch(pattern, groups: [group])
-        case .replace: matcher = RegexSearch(pattern, groups: [0] + pieces.compactMap(\.group))
-        }
+    }
+
+    func find(_ text: Memory, count: Int, from start: Int = 0, isWhole: Bool = false) -> Bool {
+        unsafe matcher.find(text.base, count: count, from: start, isWhole: isWhole)
     }
 
     /// Writes the text with its matches replaced to `bytes`; false where there is none.
@@ -23,13 +24,13 @@ final class RegexRunner {
         var at = 0
         var lastEnd = -1
         var isFound = false
-        while at <= count, matcher.find(text, count: count, from: at) {
+        while at <= count, find(text, count: count, from: at) {
             let (start, end) = matcher.bounds(of: 0)
             append(text, at..<start)
             if start == lastEnd && end == start {
                 // No empty match right behind the last one: on by a character.
                 if start >= count { break }
-                let width = RegexMatcher.character(text, start, count).1
+                let width = decodeCharacter(text, start, count).1
                 append(text, start..<start + width)
                 at = start + width
                 continue
@@ -70,11 +71,11 @@ extension Program {
             let text = a.texts[row]
             let bytes = contiguous(text)
             switch runner.call.kind {
-            case .contains: out.bools[row] = runner.matcher.find(bytes, count: text.count) ? 1 : 0
-            case .isWhole: out.bools[row] = runner.matcher.find(bytes, count: text.count, isWhole: true) ? 1 : 0
+            case .contains: out.bools[row] = runner.find(bytes, count: text.count) ? 1 : 0
+            case .isWhole: out.bools[row] = runner.find(bytes, count: text.count, isWhole: true) ? 1 : 0
             case .extract(let group):
                 out.texts[row] = .empty
-                if runner.matcher.find(bytes, count: text.count) {
+                if runner.find(bytes, count: text.count) {
                     let (low, high) = runner.matcher.bounds(of: group)
                     if low >= 0 && high > low { out.texts[row] = TextRef.over(bytes.advanced(by: low), count: high - low) }
                 }

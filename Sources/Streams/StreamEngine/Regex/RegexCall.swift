@@ -1,4 +1,5 @@
 internal import Base
+internal import RE2Kit
 
 /// A call of a regular expression whose pattern is a constant.
 struct RegexCall: Hashable, Sendable {
@@ -16,15 +17,24 @@ struct RegexCall: Hashable, Sendable {
     var ignoresCase = false
     var dotAll = false
 
-    /// nil where the pattern, or what it is to be used for, is not understood.
-    var compiled: RegexPattern? {
-        guard let made = RegexPattern(pattern, ignoresCase: ignoresCase, dotAll: dotAll) else { return nil }
+    /// nil if RE2 rejects the pattern, or the call uses a group that the pattern lacks.
+    func compile() -> RE2Matcher? {
+        var wanted: Set<Int> = []
         switch kind {
-        case .contains, .isWhole: return made
-        case .extract(let group): return (0...made.groups).contains(group) ? made : nil
-        case .replace(let text, _): return Self.pieces(text).map { $0.allSatisfy { $0.group ?? 0 <= made.groups } } == true ? made : nil
+        case .contains, .isWhole: break
+        case .extract(let group):
+            guard (0..<Self.groupsMax).contains(group) else { return nil }
+            wanted = [group]
+        case .replace(let text, _):
+            guard let pieces = Self.pieces(text) else { return nil }
+            wanted = Set([0] + pieces.compactMap(\.group))
         }
+        let flags: String = (ignoresCase ? "(?i)" : "") + (dotAll ? "(?s)" : "")
+        return RE2Matcher(flags + pattern, groups: (wanted.max() ?? -1) + 1)
+            ?? RegexRespelling.compile(pattern, flags: flags, wanted: wanted)
     }
+
+    private static let groupsMax: Int = 5_000
 
     /// A replacement's parts: texts, and numbers of groups.
     static func pieces(_ text: String) -> [(text: String, group: Int?)]? {
