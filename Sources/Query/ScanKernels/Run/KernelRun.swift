@@ -4,6 +4,7 @@
 //    built on the way, a few row groups in each run, or left to a warm-up.
 // 2. The number of rows is now known, and decides how keys get their ids, and expressions their memos.
 // 3. The rows are divided into parts, whose groups are computed and handed to the host. Or they are sorted (RowOrder).
+internal import Platform
 
 final class KernelRun {
     let request: Request
@@ -93,6 +94,9 @@ final class KernelRun {
             if let range = scan.range, scan.selection.count > 0 {
                 scan.inRange = try selector.cut(scan, low: range.low, high: range.high, worker)
             }
+            Invariant.audit(
+                scan.inRange.count <= scan.selection.count && scan.selection.count <= scan.rows,
+                "a selection, also a cached one, has only rows of its row group")
         }
         if !request.expressionFilters.isEmpty { try applyExpressionFilters() }
         cache.noteSelections(of: request)

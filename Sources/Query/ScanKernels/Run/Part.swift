@@ -1,3 +1,5 @@
+internal import Platform
+
 /// Rows whose groups are computed together: all of a run, one step's, or those of a window of time.
 struct Part {
     let run: KernelRun
@@ -76,6 +78,9 @@ struct Part {
             }
             for measure in exchange(&unfinished, with: []) where try measure.endPass() { unfinished.append(measure) }
         }
+        Invariant.audit(
+            rows.counts.indices.reduce(0) { $0 + Int(rows.counts[$1]) } == rowCount,
+            "each selected row is counted in one group")
         var groups = try occupied(rows.counts)
         if step == nil, let top = request.top {
             let ranked = request.measures[top.measure]

@@ -1,6 +1,7 @@
 // The rows of one row group by the hash of one column's value, at two to four bytes a row. A lookup gives the rows of a
 // bucket, among which the filter then finds those with the value. Rows are stored as 16 bits, so each bucket has one
 // run for each 65,536 rows.
+internal import Platform
 
 final class RowIndex: @unchecked Sendable {
     private let starts: Storage<UInt32>
@@ -44,6 +45,7 @@ final class RowIndex: @unchecked Sendable {
             tags?[id: place] = UInt8(truncatingIfNeeded: hashes[row] >> 24)
             starts[id: run(of: row) &+ 1] = place &+ 1
         }
+        Invariant.audit(Int(starts[buckets * Int(runs)]) == count, "an index has each row of its row group")
     }
 
     private static func hash(_ chunk: Chunk, as kind: ValueKind, into hashes: Buffer<UInt32>, _ worker: Worker) {

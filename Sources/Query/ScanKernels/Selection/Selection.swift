@@ -1,3 +1,5 @@
+internal import Platform
+
 /// Some rows of a row group. Immutable.
 struct Selection: Sendable {
     private enum Form {
@@ -12,11 +14,15 @@ struct Selection: Sendable {
     init(all rows: Int) { (form, count) = (.all, rows) }
 
     init(copying rows: Buffer<UInt32>) {
+        Invariant.audit(rows.indices.dropFirst().allSatisfy { rows[$0 - 1] < rows[$0] }, "a list of rows ascends")
         (form, count) = (rows.count == 0 ? .all : .list(Storage(copying: rows)), rows.count)
     }
 
     /// In the form that is the smallest.
     init(copying bits: Bitmap, rows: Int) {
+        Invariant.audit(
+            bits.count == wordCount(bits: rows) && !(rows..<bits.count * 64).contains { bits.has($0) },
+            "a selection has no bit beyond its row group")
         count = bits.bitCount()
         if count == rows || count == 0 {
             form = .all

@@ -203,6 +203,16 @@ extension TableTransaction {
         finish()
     }
 
+    /// Whether the first row of each write still has this transaction's stamp.
+    fileprivate func ownsWrites(as id: TransactionID) -> Bool {
+        writes.allSatisfy { entry in
+            guard let reader = unsafe touched[Int(entry.store)].reader(entry.row) else { return true }
+            let stamps = unsafe entry.kind == .delete ? reader.pointee.deleted : reader.pointee.inserted
+            let stamp: Stamp = unsafe stamps[entry.row.slot].load(ordering: .relaxed)
+            return Stamps.isRunning(stamp) && Stamps.transaction(of: stamp) == id
+        }
+    }
+
     /// The stamps of all that was written become the commit's number.
     func stampWrites(_ number: UInt64) {
         for entry in writes {
@@ -228,6 +238,7 @@ extension TableTransaction {
                     case .insert:
                         state.liveRows += Int(entry.count)
                         group.uncommitted -= Int(entry.count)
+                        Invariant.audit(group.uncommitted >= 0, "an inserted row is committed once")
                         group.newestInsert = max(group.newestInsert, number)
                     case .delete:
                         state.liveRows -= 1
@@ -274,6 +285,7 @@ extension TableEngine {
             do throws(LeibrixError) {
                 try validate(transaction, commits)
                 try sinkEpochs.require(transaction.sinkEdits)
+                Invariant.audit(transaction.ownsWrites(as: id), "a commit stamps only rows that it has written")
                 guard let position = try append(commits.last + 1) else { return .success(nil) }
                 let newest = commits.catalog ?? published.withLock { $0 }
                 let number = commits.add(id) { number in transaction.makeVersion(after: newest, number) }
@@ -298,6 +310,7 @@ extension TableEngine {
         let (isPublished, waiting, catalog) = commits.withLock { commits in
             let ready = commits.decide(number, hasFailed: hasFailed)
             if ready.number > 0 {
+                Invariant.audit(ready.number > committed.load(ordering: .relaxed), "commits are published in order")
                 // First the definitions, then the number from which on they hold: `begin` looks in this order, too.
                 if let catalog = ready.catalog { publish(catalog) }
                 committed.store(ready.number, ordering: .releasing)

@@ -136,6 +136,7 @@ extension TableStore {
     func freezeFull(in engine: TableEngine, horizon: UInt64, beforeEncoding: () -> Void = {}) {
         while let (group, hot) = freezable(horizon) {
             beforeEncoding()
+            let rows: Int = locked { _ in group.rows }
             guard let encoded = try? hot.encoded(types) else {
                 locked { _ in group.staysHot = true }
                 continue
@@ -143,6 +144,10 @@ extension TableStore {
             locked { state in
                 // A checkpoint and the maintenance may have had the same group in hand.
                 guard group.hot === hot else { return }
+                guard Invariant.holds(group.rows == rows, "a row group takes no rows while it is encoded") else {
+                    group.staysHot = true
+                    return
+                }
                 state.sketch(encoded)
                 if let old = group.freeze(encoded) { state.retire(old, in: engine) }
                 if group.uncommitted == 0, group.newestInsert <= horizon { group.forgetInsertStamps() }

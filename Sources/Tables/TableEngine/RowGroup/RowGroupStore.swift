@@ -115,6 +115,9 @@ final class RowGroupStore: @unchecked Sendable {
 
     /// Gives back the pages of insert stamps: every row is older than every snapshot, or ended by its delete stamp.
     func forgetInsertStamps() {
+        Invariant.audit(
+            (0..<rows).allSatisfy { !Stamps.isRunning(unsafe access.pointee.inserted[$0].load(ordering: .relaxed)) },
+            "insert stamps are forgotten only when none is a running transaction's")
         memory.discard(offset: 0, count: capacity * 8)
         hasInsertStamps = false
     }
