@@ -115,7 +115,7 @@ let rooms: [Room] = [
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
     Room(2, "Storage/Catalog", uses: ["Base", "Columnar"]),
     Room(2, "SQL/Collations", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
-    Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
+    Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "PostgresInput", "Catalog"]),
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
     Room(2, "SQL/ExploreSQL", uses: ["Base", "SQLSyntax"]),
     Room(2, "Protocols/Visitors", uses: ["Base", "Columnar", "Doorway", "Catalog"]),

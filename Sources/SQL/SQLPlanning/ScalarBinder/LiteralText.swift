@@ -3,6 +3,7 @@
 
 internal import Base
 internal import Columnar
+internal import PostgresInput
 
 enum LiteralText {
     static func value(_ text: String, _ type: ScalarType) -> Scalar? {
@@ -12,8 +13,8 @@ enum LiteralText {
         case .tinyInt, .smallInt, .integer, .bigInt: integer(text, type)
         case .decimal: decimal(text, type)
         case .open: plainNumeric(text)
-        case .date: date(text).map { .integer($0) }
-        case .timestamp: timestamp(text)
+        case .date: text.utf8.count == 10 ? micros(text).map { .integer($0 / Temporals.microsPerDay) } : nil
+        case .timestamp: micros(text).map { .integer($0) }
         default: nil
         }
     }
@@ -53,39 +54,18 @@ enum LiteralText {
     /// A text that is the number's own.
     private static func plainNumeric(_ text: String) -> Scalar? { Value.decimal(numeric: text)?.numericText == text ? .string(text) : nil }
 
-    /// YYYY-MM-DD.
-    private static func date(_ text: some StringProtocol) -> Int64? {
-        let parts = text.split(separator: "-", omittingEmptySubsequences: false)
-        guard parts.count == 3, parts[0].utf8.count == 4, parts[1].utf8.count == 2, parts[2].utf8.count == 2,
-            let year = digits(parts[0]), let month = digits(parts[1]), let day = digits(parts[2]), year > 0
-        else { return nil }
-        let civil = CivilDate(year: year, month: month, day: day)
-        guard (1...12).contains(month), (1...31).contains(day), CivilDate(daysSinceEpoch: civil.daysSinceEpoch) == civil else { return nil }
-        return Int64(civil.daysSinceEpoch)
-    }
+    private static let timePattern: [UInt8] = Array("9999-99-99 29:59:59.999999".utf8)
 
-    /// YYYY-MM-DD HH:MM:SS[.ffffff].
-    private static func timestamp(_ text: String) -> Scalar? {
-        let halves = text.split(separator: " ", omittingEmptySubsequences: false)
-        guard halves.count <= 2, let days = date(halves[0]) else { return nil }
-        guard halves.count == 2 else { return .integer(days * Temporals.microsPerDay) }
-        let parts = halves[1].split(separator: ":", omittingEmptySubsequences: false)
-        guard parts.count == 3, parts[0].utf8.count == 2, parts[1].utf8.count == 2, let hours = digits(parts[0]),
-            let minutes = digits(parts[1]), hours < 24, minutes < 60
-        else { return nil }
-        let seconds = parts[2].split(separator: ".", omittingEmptySubsequences: false)
-        guard seconds.count <= 2, seconds[0].utf8.count == 2, let whole = digits(seconds[0]), whole < 60 else { return nil }
-        var micros = 0
-        if seconds.count == 2 {
-            guard (1...6).contains(seconds[1].utf8.count), let fraction = digits(seconds[1]) else { return nil }
-            micros = fraction * Int(powersOfTen[6 - seconds[1].utf8.count])
+    /// YYYY-MM-DD[ HH:MM:SS[.ffffff]], without hour 24 and leap seconds. Each digit of `timePattern` is a maximum.
+    private static func micros(_ text: String) -> Int64? {
+        let count: Int = text.utf8.count
+        let fits: Bool = zip(text.utf8, timePattern).allSatisfy { byte, most in
+            (48...57).contains(most) ? (48...most).contains(byte) : byte == most
         }
-        let time = Int64((hours * 60 + minutes) * 60 + whole) * 1_000_000 + Int64(micros)
-        return .integer(days * Temporals.microsPerDay + time)
-    }
-
-    private static func digits(_ text: some StringProtocol) -> Int? {
-        guard !text.isEmpty, text.utf8.allSatisfy({ (48...57).contains($0) }) else { return nil }
-        return Int(text)
+        guard fits, count == 10 || count == 19 || (21...26).contains(count),
+            !text.utf8.dropFirst(11).starts(with: "24".utf8),
+            case .timestamp(let micros)? = try? TemporalInput(zone: .utc).value(text, .timestamp)
+        else { return nil }
+        return micros
     }
 }
