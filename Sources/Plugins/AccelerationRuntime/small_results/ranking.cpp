@@ -1,10 +1,8 @@
 // Anywhere in a plan: a sort, or a window of row_number, rank and dense_rank. It keeps all rows in one growing chunk,
 // and gives them out in order from one thread.
-#include "small_results.hpp"
+#include "logical_sort.hpp"
 
 #include "duckdb/execution/expression_executor.hpp"
-#include "duckdb/execution/physical_plan_generator.hpp"
-#include "duckdb/function/create_sort_key.hpp"
 #include "duckdb/planner/expression/bound_window_expression.hpp"
 
 #include <numeric>
@@ -13,15 +11,6 @@ namespace lbx::small {
 using namespace duckdb;
 
 namespace {
-
-struct RankingOptions {
-	// The first keys are those of the partitions.
-	idx_t partition_count = 0;
-	vector<OrderModifiers> modifiers;
-	// Of the input's columns, those that are given out. The ranks follow them.
-	vector<idx_t> columns;
-	vector<ExpressionType> ranks;
-};
 
 struct RankedRows final : GlobalSinkState {
 	// The sort keys of the partition, and those of the partition and the order together.
@@ -48,7 +37,7 @@ struct RankScan final : GlobalSourceState {
 
 class PhysicalRanking final : public PhysicalOperator {
 public:
-	PhysicalRanking(PhysicalPlan &plan, LogicalOperator &logical, RankingOptions given)
+	PhysicalRanking(PhysicalPlan &plan, LogicalOperator &logical, SortOptions given)
 		: PhysicalOperator(plan, PhysicalOperatorType::EXTENSION, logical.types, logical.estimated_cardinality),
 		  keys(std::move(logical.expressions)), options(std::move(given)),
 		  row_types(types.begin(), types.begin() + options.columns.size()) {
@@ -157,43 +146,8 @@ private:
 	}
 
 	const vector<unique_ptr<Expression>> keys;
-	const RankingOptions options;
+	const SortOptions options;
 	vector<LogicalType> row_types, key_types;
-};
-
-class LogicalRanking final : public LogicalExtensionOperator {
-public:
-	LogicalRanking(LogicalOperator &op, vector<BoundOrderByNode> orders, RankingOptions given)
-		: bindings(op.GetColumnBindings()), options(std::move(given)) {
-		children = std::move(op.children);
-		auto input = children[0]->GetColumnBindings();
-		for (idx_t i = 0; i + options.ranks.size() < bindings.size(); i++) {
-			options.columns.push_back(std::find(input.begin(), input.end(), bindings[i]) - input.begin());
-		}
-		for (auto &order : orders) {
-			options.modifiers.emplace_back(order.type, order.null_order);
-			expressions.push_back(std::move(order.expression));
-		}
-	}
-
-	vector<ColumnBinding> GetColumnBindings() override { return bindings; }
-	PhysicalOperator &CreatePlan(ClientContext &, PhysicalPlanGenerator &planner) override {
-		auto &input = planner.CreatePlan(*children[0]);
-		auto &ranking = planner.Make<PhysicalRanking>(*this, options);
-		ranking.children.push_back(input);
-		return ranking;
-	}
-
-private:
-	void ResolveTypes() override {
-		for (auto column : options.columns) {
-			types.push_back(children[0]->types[column]);
-		}
-		types.insert(types.end(), options.ranks.size(), LogicalType::BIGINT);
-	}
-
-	const vector<ColumnBinding> bindings;
-	RankingOptions options;
 };
 
 // Equal floats, intervals and nested values need not have one sort key.
@@ -217,12 +171,12 @@ bool IsRank(const BoundWindowExpression &call) {
 
 Plan MakeRanking(LogicalOperator &op) {
 	if (op.type == LogicalOperatorType::LOGICAL_ORDER_BY) {
-		return make_uniq<LogicalRanking>(op, std::move(op.Cast<LogicalOrder>().orders), RankingOptions());
+		return make_uniq<LogicalSort<PhysicalRanking>>(op, std::move(op.Cast<LogicalOrder>().orders), SortOptions());
 	} else if (op.type != LogicalOperatorType::LOGICAL_WINDOW) {
 		return nullptr;
 	}
 	auto &first = op.expressions[0]->Cast<BoundWindowExpression>();
-	RankingOptions options{first.partitions.size()};
+	SortOptions options{first.partitions.size()};
 	for (auto &expression : op.expressions) {
 		auto &call = expression->Cast<BoundWindowExpression>();
 		if (!IsRank(call) || !call.KeysAreCompatible(first)) {
@@ -235,7 +189,7 @@ Plan MakeRanking(LogicalOperator &op) {
 		orders.emplace_back(OrderType::ASCENDING, OrderByNullType::NULLS_LAST, std::move(key));
 	}
 	std::move(first.orders.begin(), first.orders.end(), std::back_inserter(orders));
-	return make_uniq<LogicalRanking>(op, std::move(orders), std::move(options));
+	return make_uniq<LogicalSort<PhysicalRanking>>(op, std::move(orders), std::move(options));
 }
 
 } // namespace lbx::small

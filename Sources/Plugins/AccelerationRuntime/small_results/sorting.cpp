@@ -1,10 +1,8 @@
 // A sort inside a one-threaded pipeline: it keeps the rows that pass, and gives them out in order when its input has
 // ended.
-#include "small_results.hpp"
+#include "logical_sort.hpp"
 
 #include "duckdb/execution/expression_executor.hpp"
-#include "duckdb/execution/physical_plan_generator.hpp"
-#include "duckdb/function/create_sort_key.hpp"
 #include "duckdb/storage/buffer_manager.hpp"
 
 #include <numeric>
@@ -13,13 +11,6 @@ namespace lbx::small {
 using namespace duckdb;
 
 namespace {
-
-struct SortOptions {
-	vector<OrderModifiers> modifiers;
-	// Of the input's columns, those that are given out.
-	vector<idx_t> columns;
-	idx_t limit, offset;
-};
 
 struct SortedRows final : OperatorState {
 	explicit SortedRows(ClientContext &context) : key_executor(context) {}
@@ -121,44 +112,10 @@ private:
 	vector<LogicalType> row_types;
 };
 
-class LogicalSort final : public LogicalExtensionOperator {
-public:
-	LogicalSort(LogicalOperator &sort, vector<BoundOrderByNode> orders, idx_t limit, idx_t offset)
-		: bindings(sort.GetColumnBindings()), options{{}, {}, limit, offset} {
-		children = std::move(sort.children);
-		auto input = children[0]->GetColumnBindings();
-		for (auto &binding : bindings) {
-			options.columns.push_back(std::find(input.begin(), input.end(), binding) - input.begin());
-		}
-		for (auto &order : orders) {
-			options.modifiers.emplace_back(order.type, order.null_order);
-			expressions.push_back(std::move(order.expression));
-		}
-	}
-
-	vector<ColumnBinding> GetColumnBindings() override { return bindings; }
-	PhysicalOperator &CreatePlan(ClientContext &, PhysicalPlanGenerator &planner) override {
-		auto &input = planner.CreatePlan(*children[0]);
-		auto &sort = planner.Make<PhysicalSort>(*this, options);
-		sort.children.push_back(input);
-		return sort;
-	}
-
-private:
-	void ResolveTypes() override {
-		for (auto column : options.columns) {
-			types.push_back(children[0]->types[column]);
-		}
-	}
-
-	const vector<ColumnBinding> bindings;
-	SortOptions options;
-};
-
 } // namespace
 
 Plan MakeSort(LogicalOperator &sort, vector<BoundOrderByNode> orders, idx_t limit, idx_t offset) {
-	return make_uniq<LogicalSort>(sort, std::move(orders), limit, offset);
+	return make_uniq<LogicalSort<PhysicalSort>>(sort, std::move(orders), SortOptions{0, limit, offset});
 }
 
 } // namespace lbx::small
