@@ -7,8 +7,7 @@ internal import DuckDBKit
 internal import SQLSyntax
 
 extension QueryPlanner {
-    /// Plans the statement in `range` with PostgreSQL's types written out. Programs rely on what the engine takes beyond PostgreSQL's rules, as in
-    /// `now() - '1 day'`: what cannot be planned by these rules is planned as it was written.
+    /// Plans the statement in `range` with PostgreSQL's types written out.
     package func analyzing<T>(
         _ parsed: ParsedQuery, _ range: Range<Int>? = nil, _ types: [DataType?], _ plan: (ParsedQuery) async throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
@@ -40,9 +39,7 @@ extension QueryPlanner {
                     return planned
                 }
             }
-            guard error.isOfMeaning, analysis.meanings.count > analysis.required.count || !analysis.wantedTypes.isEmpty else { throw error }
-            return try await plan(
-                ParsedQuery(parsed, text(analysis.meanings.filter { analysis.required.contains($0.key) }), analysis: Analysis(columns: analysis.columns)))
+            throw error
         }
     }
 

@@ -219,8 +219,8 @@ final class StreamView: LiveRelation {
 
     // MARK: what a checkpoint keeps
 
-    /// Reads a view's part of `WholeRows`: u32 batches and each batch, then the same for rows that were retracted before
-    /// they arrived. Call it before anything is appended to the buffer.
+    /// Reads a view's part of `WholeRows`: u32 batches and each batch, then the same for rows that were retracted
+    /// before they arrived. Call it before anything is appended to the buffer.
     func load(position: Int64, _ bytes: [UInt8], from start: Int) throws(LeibrixError) {
         let rows = Self.empty(columns)
         var offset = start
