@@ -27,8 +27,8 @@ final class HostReaders: MirrorReaders {
         guard let datasets = try? store.load(.definitions).datasets.values else {
             return "a policy that could not be read"
         }
-        let policies = datasets.filter { $0.spec.tenant == tenant && $0.spec.isNamed }.flatMap(\.spec.access.policies)
-        return policies.first { $1.condition.mayName(table.name) && $1.condition.mayRead(column: column) }.map {
+        let policies = datasets.filter { $0.spec.tenant == tenant && $0.spec.isNamed }.flatMap(\.spec.access.conditions)
+        return policies.first { $1.text.mayName(table.name) && $1.text.mayRead(column: column) }.map {
             "policy \($0.key)"
         }
     }

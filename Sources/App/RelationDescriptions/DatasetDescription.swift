@@ -42,12 +42,11 @@ package struct DatasetDescription {
                 relation.constraints.append(foreign(key, dataset, target))
             }
         }
-        let access = dataset.spec.access
-        relation.rules.hasRowSecurity = access.filtersRows
-        relation.rules.policies = access.policies.mapValues { policy in
-            let condition = PolicyText(policy, on: dataset.spec.qualifiedName, catalog).shown
-            return .init(roles: policy.roles, isRestrictive: policy.isRestrictive, condition: condition)
+        var security: RowSecurity = dataset.spec.access.rowSecurity
+        for (name, condition) in dataset.spec.access.conditions {
+            security.policies[name]?.using?.text = PolicyText(condition, on: dataset.spec.qualifiedName, catalog).shown
         }
+        relation.rules = .init(security)
         (relation.rules.isDataset, relation.privileges) = (true, [])
         for (role, columns) in grants(on: dataset.spec).sorted(by: { $0.key < $1.key }) {
             if columns == .all {
@@ -62,15 +61,15 @@ package struct DatasetDescription {
     }
 
     /// An access list cannot say "everybody but these", so that is shown as a grant to each remaining user.
-    private func grants(on spec: DatasetSpec) -> [String: DatasetAccess.Columns] {
-        var grants: [String: DatasetAccess.Columns] = spec.access.grants
-        let revoked: Set<String> = spec.access.revoked
-        if revoked.isEmpty {
+    private func grants(on spec: DatasetSpec) -> [String: ColumnSet] {
+        var grants: [String: ColumnSet] = [:]
+        for grant in spec.access.explicitGrants { grants[grant.grantee] = grant.columns }
+        if let open = spec.access.defaultGrant, open.exceptions.isEmpty {
             grants[PrivilegeGrant.everybody] = .all
-        } else if !revoked.contains(PrivilegeGrant.everybody) {
+        } else if let open = spec.access.defaultGrant {
             for user in principals.users
             where user.tenant == spec.tenant && user.mayLogIn
-                && revoked.isDisjoint(with: principals.roles(of: user.name))
+                && [open].allows(.select, to: principals.roles(of: user.name))
             {
                 grants[user.name] = .all
             }

@@ -48,8 +48,8 @@ package struct LocalRights {
 
     private mutating func add(_ record: DatasetRecord) {
         let (name, access): (DatasetName, DatasetAccess) = (record.spec.qualifiedName, record.spec.access)
-        installed[name] = access.policies[AccessScript.markerPolicy]?.condition
-        for (role, columns) in access.grants {
+        installed[name] = access.conditions[AccessScript.markerPolicy]?.text
+        for (role, columns) in access.explicitGrants.map({ ($0.grantee, $0.columns) }) {
             if columns == .all { held.insert(Permission(.relation, on: name, role)) }
             // A column that the dataset has lost cannot be named by REVOKE.
             for column in record.columns where columns.names?.contains(column.foldedName) == true {

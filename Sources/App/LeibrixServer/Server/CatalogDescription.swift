@@ -111,7 +111,7 @@ final class CatalogDescription: SessionSignals {
             return try table.rows().map { row in
                 guard table.text("tenant", in: row) == tenant,
                     let spec = specs.first(where: { $0.qualifiedName.description == table.text("dataset", in: row) }),
-                    let policy = spec.access.policies[table.text("policy", in: row)]
+                    let policy = spec.access.conditions[table.text("policy", in: row)]
                 else { return row }
                 var row = row
                 row[column] = .string(PolicyText(policy, on: spec.qualifiedName, tables.catalog).shown)

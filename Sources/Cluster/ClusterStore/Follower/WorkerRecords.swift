@@ -58,6 +58,11 @@ struct WorkerRecords: Sendable {
         }
         var withEpochs: Set<TenantName> = []
         for case .put(.epoch(let epoch)) in writes { withEpochs.insert(epoch.datasetKey) }
+        let isTransaction: Bool =
+            writes.count {
+                if case .put(.dataset(let record)) = $0 { return record.spec.isNamed }
+                return $0.key.isPrincipal
+            } > 1
         return try writes.map { (write) throws(LeibrixError) in
             guard case .put(.dataset(var record)) = write else { return write }
             let current = known[write.key.path].flatMap { ControlRecord(etcdValue: $0) }
@@ -73,8 +78,11 @@ struct WorkerRecords: Sendable {
                     .serializationFailure, "dataset \"\(record.spec.name)\" was renamed or replaced meanwhile",
                     hint: "Run the statement again.")
             }
-            // Half of a switch must not be committed, and `definitions` would leave this half out.
-            guard record.spec.binding == defined.spec.binding || !hasNewerAccess(than: record) else {
+            // Half of a switch or of a transaction must not be committed, and `definitions` would leave this half out.
+            let isPart: Bool = record.spec.binding != defined.spec.binding || isTransaction
+            let (own, known): (DatasetAccess, DatasetAccess) = (record.spec.access, defined.spec.access)
+            let isRival: Bool = own.version == known.version && own != known && !withEpochs.contains(record.spec.key)
+            guard !isRival, !isPart || !hasNewerAccess(than: record) else {
                 throw LeibrixError(
                     .serializationFailure, "the privileges of dataset \"\(record.spec.name)\" were changed meanwhile",
                     hint: "Run the statement again.")
@@ -224,6 +232,10 @@ struct WorkerRecords: Sendable {
             // One that a newer release wrote is left as it was.
             guard let record = ControlRecord(etcdValue: value) else { continue }
             known[path] = value
+            // One transaction has dropped a role, whose sessions must end, and created its namesake.
+            if case .user(let before)? = old, case .user(let after) = record, before.id != after.id {
+                writes.append(.delete(record.key))
+            }
             guard case .dataset(let dataset) = record, let own = datasets[dataset.spec.key] else {
                 writes.append(.put(record))
                 continue

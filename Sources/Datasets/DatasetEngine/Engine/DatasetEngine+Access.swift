@@ -24,10 +24,16 @@ extension DatasetEngine {
                 .init("columns", names),
             ]
         ) { access in
-            access.revoked.union(access.grants.keys).union([PrivilegeGrant.everybody]).sorted().map { role in
-                let columns: Value = access.grants[role]?.names.map { .list($0.map { .string($0) }) } ?? .null
-                let byDefault = access.revoked.isDisjoint(with: [role, PrivilegeGrant.everybody])
-                return [.string(role), .boolean(byDefault), .boolean(access.grants[role] != nil), columns]
+            let exceptions: Set<String>? = access.defaultGrant?.exceptions
+            let roles: Set<String> = Set(access.grants.map(\.grantee) + [PrivilegeGrant.everybody])
+            return roles.union(exceptions ?? []).sorted().map { role -> [Value] in
+                let granted: ColumnSet = access.columns(grantedTo: role)
+                let names: [String]? = granted == .nothing ? nil : granted.names
+                let columns: Value = names.map { .list($0.map { .string($0) }) } ?? .null
+                return [
+                    .string(role), .boolean(exceptions?.contains(role) == false), .boolean(granted != .nothing),
+                    columns,
+                ]
             }
         }
         let policies = accessTable(
@@ -37,10 +43,10 @@ extension DatasetEngine {
                 .init("condition", .varchar), .init("enabled", .boolean),
             ]
         ) { access in
-            access.policies.sorted { $0.key < $1.key }.map { name, policy in
+            access.rowSecurity.policies.sorted { $0.key < $1.key }.map { name, policy in
                 let roles = Value.list(policy.roles.sorted().map { .string($0) })
                 return [
-                    .string(name), .boolean(!policy.isRestrictive), roles, .string(policy.condition),
+                    .string(name), .boolean(!policy.isRestrictive), roles, .optional(policy.using?.text),
                     .boolean(access.filtersRows),
                 ]
             }

@@ -70,8 +70,8 @@ extension DatasetEngine {
         guard spec.onSchemaChange == .follow, let before = own.columns.isEmpty ? spec.checkedColumns : own,
             before != after
         else { return }
-        let grants: [ColumnUse] = spec.access.grants.sorted { $0.key < $1.key }.compactMap { role, columns in
-            columns.names.map { ColumnUse("the grant to \(role)", columns: $0) }
+        let grants: [ColumnUse] = spec.access.grants.compactMap { grant in
+            grant.columns.names.map { ColumnUse("the grant to \(grant.grantee)", columns: $0) }
         }
         var migration = SourceMigration(before: before, after: after)
         migration.renamesInPlace = catalog(spec.catalog)?.type == .mysql
@@ -101,8 +101,8 @@ extension DatasetSpec {
     }
 
     package var policyUses: [ColumnUse] {
-        access.policies.sorted { $0.key < $1.key }.map {
-            ColumnUse("policy \($0) on \(qualifiedName)", sql: $1.condition)
+        access.conditions.sorted { $0.key < $1.key }.map {
+            ColumnUse("policy \($0) on \(qualifiedName)", sql: $1.text)
         }
     }
 

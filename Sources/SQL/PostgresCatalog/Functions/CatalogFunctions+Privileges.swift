@@ -28,11 +28,9 @@ extension CatalogFunctions {
                 if case .string(let name) = values[1] { try model.requiredRelation(name) as DescribedRelation? } else {
                     model.relation(oid: values[1].number)
                 }
-            guard let relation, relation.rules.hasRowSecurity, let role = try Self.role(values[0], model),
-                !role.isSuperuser
-            else { return false }
-            let isOwner = relation.owner.map { $0 == role.name || role.roles.contains($0) } == true
-            return .boolean(relation.rules.forcesRowSecurity || !isOwner)
+            guard let relation, let role = try Self.role(values[0], model) else { return false }
+            let rights = RelationRights(owner: relation.owner, security: relation.rules.security)
+            return .boolean(rights.decide(.select, for: role.requester).filtersRows)
         }
     }
 

@@ -3,41 +3,23 @@ internal import Base
 package import Catalog
 internal import Columnar
 
-extension CatalogSnapshot {
-    /// A row policy, with its conditions as they are shown.
-    package struct Policy: Sendable, Hashable {
-        let command: TablePolicy.Command
-        let roles: Set<String>
-        let isRestrictive: Bool
-        let using: String?
-        var check: String?
-
-        package init(roles: Set<String>, isRestrictive: Bool, condition: String) {
-            (command, self.roles, self.isRestrictive, using) = (.select, roles, isRestrictive, condition)
-        }
-
-        init(_ policy: TablePolicy) {
-            (command, roles, isRestrictive) = (policy.command, policy.roles, policy.isRestrictive)
-            (using, check) = (policy.using?.text, policy.check?.text)
-        }
-
-        /// pg_policy.polcmd
-        var commandLetter: String {
-            switch command {
-            case .all: "*"
-            case .select: "r"
-            case .insert: "a"
-            case .update: "w"
-            case .delete: "d"
-            }
+extension TablePolicy.Command {
+    /// pg_policy.polcmd
+    fileprivate var letter: String {
+        switch self {
+        case .all: "*"
+        case .select: "r"
+        case .insert: "a"
+        case .update: "w"
+        case .delete: "d"
         }
     }
+}
 
+extension CatalogSnapshot {
     package struct DatasetRules: Sendable, Hashable {
-        package var hasRowSecurity = false
-        package var forcesRowSecurity = false
-        /// By name.
-        package var policies: [String: Policy] = [:]
+        /// With its conditions as they are shown.
+        var security: RowSecurity = RowSecurity()
         /// By column: the roles that may read it, but not the whole relation.
         package var columnReaders: [String: [String]] = [:]
         /// A dataset has no privilege but SELECT.
@@ -45,11 +27,7 @@ extension CatalogSnapshot {
 
         package init() {}
 
-        /// Of a table or materialized view.
-        package init(_ security: RowSecurity) {
-            (hasRowSecurity, forcesRowSecurity) = (security.isEnabled, security.isForced)
-            policies = security.policies.mapValues { Policy($0) }
-        }
+        package init(_ security: RowSecurity) { self.security = security }
     }
 }
 
@@ -57,10 +35,10 @@ extension PostgresModel {
     /// pg_policy and pg_policies.
     func policyRows(_ shape: TableShape) -> [[Value]] {
         relations.flatMap { relation in
-            relation.rules.policies.sorted { $0.key < $1.key }.map { name, policy -> [Value] in
+            relation.rules.security.policies.sorted { $0.key < $1.key }.map { name, policy -> [Value] in
                 let roles = policy.roles.sorted()
-                let condition = Value.optional(policy.using.map { "(\($0))" })
-                let check = Value.optional(policy.check.map { "(\($0))" })
+                let condition = Value.optional(policy.using.map { "(\($0.text))" })
+                let check = Value.optional(policy.check.map { "(\($0.text))" })
                 guard shape.name == "pg_policy" else {
                     return shape.row([
                         "schemaname": .string(relation.schema), "tablename": .string(relation.name),
@@ -73,7 +51,7 @@ extension PostgresModel {
                 let numbers = roles.contains(PrivilegeGrant.everybody) ? [0] : roles.compactMap { role(named: $0)?.oid }
                 return shape.row([
                     "oid": oid(SystemOID.derived("policy", relation.schema, relation.name, name)),
-                    "polname": .string(name), "polrelid": oid(relation.oid), "polcmd": .string(policy.commandLetter),
+                    "polname": .string(name), "polrelid": oid(relation.oid), "polcmd": .string(policy.command.letter),
                     "polpermissive": .boolean(!policy.isRestrictive), "polroles": .list(numbers.map { oid($0) }),
                     "polqual": condition, "polwithcheck": check,
                 ])

@@ -76,7 +76,12 @@ extension PostgresModel {
     func allows(
         _ privilege: TablePrivilege, _ mayGrant: Bool, _ owner: String?, _ grants: [PrivilegeGrant], _ role: DescribedRole
     ) -> Bool {
-        if role.isSuperuser || role.roles.contains(owner ?? snapshot.owner) { return true }
-        return mayGrant ? grants.allowsGranting(privilege, by: role.roles) : grants.allows(privilege, to: role.roles)
+        if mayGrant, grants.allowsGranting(privilege, by: role.roles) { return true }
+        let rights = RelationRights(owner: owner ?? snapshot.owner, grants: mayGrant ? [] : grants)
+        return rights.allows(privilege, to: role.requester)
     }
+}
+
+extension DescribedRole {
+    var requester: Requester { Requester(roles: roles.union([name]), isAdministrator: isSuperuser) }
 }

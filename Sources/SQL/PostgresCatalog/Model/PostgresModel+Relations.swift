@@ -52,8 +52,8 @@ extension PostgresModel {
                 .list((relation.options + ["check_option=" + $0]).map(Value.string))
             }
                 ?? (relation.options.isEmpty ? .null : .list(relation.options.map { .string($0) })),
-            "relrowsecurity": .boolean(relation.rules.hasRowSecurity),
-            "relforcerowsecurity": .boolean(relation.rules.forcesRowSecurity),
+            "relrowsecurity": .boolean(relation.rules.security.isEnabled),
+            "relforcerowsecurity": .boolean(relation.rules.security.isForced),
             "relchecks": .integer(Int64(relation.constraints.count { $0.kind == .check })),
         ])
     }
@@ -123,7 +123,7 @@ extension PostgresModel {
                 "schemaname": .string(relation.schema), "tablename": .string(relation.name), "tableowner": .string(relation.owner ?? snapshot.owner),
                 "tablespace": relation.isShared ? "pg_global" : .null, "hasindexes": .boolean(!relation.indexes.isEmpty), "hasrules": false,
                 "hastriggers": .boolean(!relation.triggers.isEmpty),
-                "rowsecurity": .boolean(relation.rules.hasRowSecurity),
+                "rowsecurity": .boolean(relation.rules.security.isEnabled),
             ])
         }
     }

@@ -107,7 +107,7 @@ extension SQLServer: RelationInspector {
             guard principals.user(inner.owner)?.isAdministrator != true else { continue }
             let roles = principals.roles(of: inner.owner)
             for read in secured
-            where read.isRead(by: inner, catalog) && read.security.restricts(roles, owner: read.owner) {
+            where read.isRead(by: inner, catalog) && read.restricts(roles) {
                 facts.protections.insert(Self.protection(by: read))
             }
         }

@@ -12,24 +12,24 @@ package import Catalog
 internal import SQLSyntax
 
 package struct PolicyText {
-    private let policy: DatasetAccess.Policy
+    private let condition: TablePolicy.Condition
     private let dataset: DatasetName
     private let catalog: TableCatalog
     private let inlining: SettingFunctions?
 
     package init(
-        _ policy: DatasetAccess.Policy, on dataset: DatasetName, _ catalog: TableCatalog,
+        _ condition: TablePolicy.Condition, on dataset: DatasetName, _ catalog: TableCatalog,
         inlining: SettingFunctions? = nil
     ) {
-        (self.policy, self.dataset, self.catalog, self.inlining) = (policy, dataset, catalog, inlining)
+        (self.condition, self.dataset, self.catalog, self.inlining) = (condition, dataset, catalog, inlining)
     }
 
-    private var dependencies: [PolicyDependency] { policy.dependencies ?? [] }
+    private var dependencies: [PolicyDependency] { condition.dependencies }
 
     /// For system tables: as it was written, as far as that still means the same.
     package var shown: String {
-        guard dependencies.allSatisfy({ loss(of: $0) == nil }) else { return policy.condition }
-        return (try? translated(forEngine: false)) ?? policy.condition
+        guard dependencies.allSatisfy({ loss(of: $0) == nil }) else { return condition.text }
+        return (try? translated(forEngine: false)) ?? condition.text
     }
 
     /// With a missing dependency, a condition that cannot be planned: its readers get an error, and never rows.
@@ -80,8 +80,8 @@ package struct PolicyText {
     }
 
     private func translated(forEngine: Bool) throws(LeibrixError) -> String {
-        guard !dependencies.isEmpty else { return policy.condition }
-        let written = try SQLText(policy.condition)
+        guard !dependencies.isEmpty else { return condition.text }
+        let written = try SQLText(condition.text)
         var sql = withCurrentFunctions(written, forEngine: forEngine)
         for dependency in dependencies where dependency.kind == .type {
             guard let new = dependency.id.flatMap({ catalog.type($0) }),
@@ -110,7 +110,7 @@ package struct PolicyText {
 
     /// For the engine a call with constant arguments becomes a subquery, which it evaluates once and not for each row.
     private func withCurrentFunctions(_ text: SQLText, forEngine: Bool) -> String {
-        guard let expression = StoredExpression(policy.condition) else { return policy.condition }
+        guard let expression = StoredExpression(condition.text) else { return condition.text }
         var edits = TextEdits(text)
         let functions = dependencies.filter { $0.kind == .function }
         var seen: Set<Range<Int>> = []
@@ -150,7 +150,7 @@ package struct PolicyText {
             PolicyDependency.Column(name: $0.name, number: $0.attributeNumber)
         }
         if !isPinned {
-            let reads = try PolicyReads(policy.condition, relation: dependency.name, dataset: dataset.name)
+            let reads = try PolicyReads(condition.text, relation: dependency.name, dataset: dataset.name)
             if current?.filter({ reads.mayRead($0.name) }) ?? bound == bound { return plain }
         }
         let list = bound.map { column in

@@ -53,7 +53,7 @@ package struct StreamAuthority: Sendable {
             }
             needs += Need.usage(of: lookup.schema, catalog)
             guard let access = datasets?.directory.dataset(schema: lookup.schema, name: lookup.name)?.spec.access,
-                access.filtersRows || access.columns(for: roles) != .all
+                !access.rights.decide(.select, for: Requester(roles: roles)).allowsEverything
             else { continue }
             return "\(owner) lacks SELECT on all rows and columns of dataset \(lookup.name)"
         }
@@ -88,7 +88,8 @@ private struct Need {
     var exempt: String?
 
     func isMet(by roles: Set<String>) -> Bool {
-        roles.contains(owner) || exempt.map(roles.contains) == true || grants.allows(privilege, to: roles)
+        exempt.map(roles.contains) == true
+            || RelationRights(owner: owner, grants: grants).allows(privilege, to: Requester(roles: roles))
     }
 
     static func of(_ privileges: [TablePrivilege], on table: TableDefinition, _ catalog: TableCatalog) -> [Need] {

@@ -35,12 +35,12 @@ package struct AccessProfile: Sendable {
         }
         let restricted = context.user.isAdministrator ? [] : context.rightsDirectory.restricted
         guard !restricted.isEmpty else { return }
-        let (roles, loginRoles) = (context.privileges.roles, context.privileges.loginRoles)
+        let requester: Requester = context.privileges.requester
         for spec in restricted {
-            if let names = spec.access.columns(for: roles, loginRoles: loginRoles).names {
+            if let names = spec.access.rights.decide(.select, for: requester).columns.names {
                 key += JSON(names: ["columns", spec.name] + names).text()
             }
-            guard let condition = Self.condition(on: spec, context) else { continue }
+            guard let condition = Self.condition(on: spec, for: requester, context) else { continue }
             // It was read when it was stored. Should it be unreadable now, no row is shown.
             do throws(LeibrixError) { try add(condition, on: spec, context) } catch {
                 try? add("false", on: spec, context)
@@ -49,16 +49,21 @@ package struct AccessProfile: Sendable {
     }
 
     /// What the user's rows of a dataset must meet; nil for all rows.
-    static func condition(on spec: DatasetSpec, _ context: StatementContext) -> String? {
-        spec.access.condition(for: context.privileges.roles) { name, policy in
+    static func condition(on spec: DatasetSpec, for requester: Requester, _ context: StatementContext) -> String? {
+        guard spec.access.rights.decide(.select, for: requester).filtersRows else { return nil }
+        var conditions: [(name: String, isRestrictive: Bool, sql: String)] = []
+        for (name, policy) in spec.access.rowSecurity.policies(for: requester.roles) {
+            guard let using = policy.using else { continue }
             func enforced(inlining functions: SettingFunctions?) -> String {
-                PolicyText(policy, on: spec.qualifiedName, context.tableCatalog, inlining: functions)
+                PolicyText(using, on: spec.qualifiedName, context.tableCatalog, inlining: functions)
                     .enforced(named: name, context.rightsDirectory)
             }
             let functions: SettingFunctions = settingFunctions(context, owner: nil)
             let inlined: String = enforced(inlining: functions)
-            return areSet(functions.requiredSettings, context) ? inlined : enforced(inlining: nil)
+            let sql: String = areSet(functions.requiredSettings, context) ? inlined : enforced(inlining: nil)
+            conditions.append((name, policy.isRestrictive, sql))
         }
+        return RowSecurity.combine(conditions).map { "(\($0.sql))" }.joined(separator: " AND ")
     }
 
     /// Those of administrators and of the relation's owner, who could have written the same into the policy.

@@ -28,8 +28,8 @@ final class ClaimsGuard: Sendable {
         let versions: [UInt64] = [server.tables?.catalogVersion ?? 0, server.datasets?.directoryVersion ?? 0]
         if let known = known.withLock({ $0 }), known.versions == versions { return known.isRead }
         let catalog = server.tables?.catalog ?? TableCatalog()
-        let policies = (server.datasets?.directory.all ?? []).flatMap { $0.spec.access.policies.values }
-        let texts = policies.map(\.condition) + catalog.views.map(\.definition) + catalog.functions.map(\.body)
+        let policies = (server.datasets?.directory.all ?? []).flatMap { $0.spec.access.conditions.values }
+        let texts = policies.map(\.text) + catalog.views.map(\.definition) + catalog.functions.map(\.body)
         let ofTables = SecuredRelation.all(catalog) { _ in nil }.flatMap(\.security.policies.values)
         let isRead = (texts + ofTables.flatMap(\.conditions).map(\.text)).contains(where: Self.mayReadClaims)
         known.withLock { $0 = (versions, isRead) }

@@ -29,9 +29,10 @@ package struct PortablePolicies {
     func policies(of datasets: Set<String>) async throws(LeibrixError) -> [RowPolicy]? {
         // The subqueries would not have PostgreSQL's semantics.
         guard context.profile.dialect != .duckDB else { return nil }
+        let requester: Requester = context.privileges.requester
         var (profile, isChanged) = (AccessProfile(), false)
         for spec in context.rightsDirectory.restricted where datasets.contains(spec.name) {
-            guard let condition = AccessProfile.condition(on: spec, context) else { continue }
+            guard let condition = AccessProfile.condition(on: spec, for: requester, context) else { continue }
             let portable = try await portable(SQLText(condition))
             isChanged = isChanged || portable != condition
             try profile.add(portable, on: spec, context)

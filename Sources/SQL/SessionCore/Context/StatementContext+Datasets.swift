@@ -23,11 +23,10 @@ extension StatementContext {
     package var datasetDirectory: DatasetDirectory { datasets?.directory ?? .empty }
 
     /// For a statement that cannot wait for the commit, and that needs the earlier definitions of its message stored.
-    /// Inside a function, the tables' transaction belongs to its caller and goes on.
+    /// Inside a function or another statement, the tables' transaction belongs to that and goes on.
     package func commitEarlierStatements() async throws(LeibrixError) {
         guard !transaction.isBlock else { return }
         if isClientStatement { return try await session.commitTables() }
-        guard session.nesting.depth > 0 else { return }
         let hasDropped: Bool = work.datasetDraft?.droppedNames.isEmpty == false
         try await DefinitionCommit(self).commitControlStore()
         if hasDropped { try showOwnRelations() }

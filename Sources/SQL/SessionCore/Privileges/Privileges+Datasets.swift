@@ -9,6 +9,9 @@ extension Privileges {
     /// Those of who logged in. An administrator who takes a role is that role alone.
     var loginRoles: Set<String> { context.login.isAdministrator ? [] : context.users.roles(of: context.login.name) }
 
+    /// For datasets, whose default grant can have exceptions.
+    var requester: Requester { Requester(roles: roles, loginRoles: loginRoles) }
+
     func requireReadableDatasets(_ named: AskedNames) throws(LeibrixError) {
         // The function runs its query on a connection of its own, where nothing is checked.
         let isUnseen = named.functions.contains("json_execute_serialized_sql") && context.server.audit != nil
@@ -32,11 +35,11 @@ extension Privileges {
             try requireUsage(ofSchemaOf: spec)
         }
         guard !directory.restricted.isEmpty else { return }
-        let (roles, loginRoles) = (roles, loginRoles)
+        let requester: Requester = requester
         let scanned = named.scans.filter { !$0.isBehindView }.map { ($0.schema, $0.dataset, $0.column) }.sorted(by: <)
         for (schema, name, column) in named.relations.map({ ($0.schema, $0.name, "") }) + scanned {
             guard let spec = directory.dataset(schema: schema, name: name)?.spec else { continue }
-            guard spec.access.columns(for: roles, loginRoles: loginRoles).allows(column) else {
+            guard spec.access.rights.decide(.select, for: requester).columns.allows(column) else {
                 throw Self.denied(spec, column, to: context.user.name)
             }
         }
@@ -46,9 +49,10 @@ extension Privileges {
     func requireDatasets(behind view: ViewDefinition, of role: String, _ named: AskedNames) throws(LeibrixError) {
         let (directory, roles) = (context.rightsDirectory, context.users.roles(of: role))
         let loginRoles: Set<String> = view.isInvoker && role == context.user.name ? loginRoles : []
+        let requester = Requester(roles: roles, loginRoles: loginRoles)
         for scan in named.scans where scan.isBehindView {
             guard let spec = directory.dataset(schema: scan.schema, name: scan.dataset)?.spec,
-                !spec.access.columns(for: roles, loginRoles: loginRoles).allows(scan.column)
+                !spec.access.rights.decide(.select, for: requester).columns.allows(scan.column)
             else { continue }
             // Any mention counts, so that no spelling of a name gets by.
             let (text, name) = (try SQLText(view.sql), scan.dataset.lowercased())
@@ -74,7 +78,7 @@ extension Privileges {
     /// For a reader that applies neither column grants nor policies.
     package func requireWhole(_ spec: DatasetSpec, for reader: String) throws(LeibrixError) {
         try requireUsage(ofSchemaOf: spec)
-        guard spec.access.filtersRows || spec.access.columns(for: roles, loginRoles: loginRoles) != .all else { return }
+        guard !spec.access.rights.decide(.select, for: requester).allowsEverything else { return }
         throw LeibrixError(
             .permissionDenied, "permission denied for dataset \(spec.qualifiedName)",
             hint: "All its rows and columns must be readable to use \(reader).")

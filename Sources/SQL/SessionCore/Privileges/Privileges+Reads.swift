@@ -80,17 +80,18 @@ extension Privileges {
                 continue
             }
             try requireDatasets(behind: view, of: role, named)
-            let roles = context.users.roles(of: role)
+            let requester = Requester(roles: context.users.roles(of: role))
             let reading: String = "View \(view.name) reads it as its \(view.isInvoker ? "user" : "owner")"
             for stream in context.server.streams?.namedObjects ?? []
-            where stream.kind != .sink && !roles.contains(stream.owner) && !stream.privileges.allows(.select, to: roles)
+            where stream.kind != .sink
+                && !RelationRights(owner: stream.owner, grants: stream.privileges).allows(.select, to: requester)
                 && view.reads(stream: stream.name)
             {
                 throw LeibrixError(
                     .permissionDenied, "permission denied for \(stream.kind.rawValue.lowercased()) \(stream.name)",
                     hint: "\(reading): GRANT SELECT ON \(stream.name) TO \(role).")
             }
-            for read in view.reads.compactMap(catalog.asTable) where !roles.contains(read.owner) && !read.privileges.allows(.select, to: roles) {
+            for read in view.reads.compactMap(catalog.asTable) where !read.rights.allows(.select, to: requester) {
                 throw LeibrixError(
                     .permissionDenied, "permission denied for table \(read.name)",
                     hint: "\(reading): GRANT SELECT ON \(read.name) TO \(role).")

@@ -25,7 +25,8 @@ package struct Privileges: StatementWork {
     }
 
     package func mayUse(_ privilege: TablePrivilege, _ privileges: [PrivilegeGrant], owner: String) -> Bool {
-        owns(owner) || privileges.allows(privilege, to: roles)
+        if context.user.isAdministrator || owner == context.user.name { return true }
+        return RelationRights(owner: owner, grants: privileges).allows(privilege, to: Requester(roles: roles))
     }
 
     package func denied(_ kind: String, _ name: String, _ privilege: TablePrivilege, _ owner: String) -> LeibrixError {

@@ -52,7 +52,7 @@ struct ReplicaGuard {
         for relation in facts.relations {
             let spec = context.datasetDirectory.dataset(schema: relation.schema, name: relation.name)?.spec
             try require(spec != nil && spec?.tail == nil, "a dataset has a tail")
-            let usesRoutines = spec?.access.policies.values.contains { permit.routines.mayBeUsed(in: $0.condition) }
+            let usesRoutines = spec?.access.conditions.values.contains { permit.routines.mayBeUsed(in: $0.text) }
             try require(usesRoutines != true || context.user.isAdministrator, "a policy may use a function of the home")
         }
         try checkNames(facts.relations.map { ($0.schema, $0.name) } + plan.description.named.relations)

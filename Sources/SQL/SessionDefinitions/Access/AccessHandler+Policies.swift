@@ -21,27 +21,26 @@ extension AccessHandler {
                 hint: "A dataset has no owner: its policies apply to all but administrators.")
         }
         try requireAdministrator(statement.tag, on: dataset)
-        let roles = Set(try roles(statement.roles))
-        let condition: PolicyBinder.Bound? =
+        var reading: PolicyStatement = statement
+        reading.command = TablePolicy.Command.select.rawValue
+        let roles = Set<String>(try roles(statement.roles))
+        let using: TablePolicy.Condition? =
             if let written = statement.condition { try await checked(written, on: dataset.spec) } else { nil }
+        let edit = PolicyEdit(statement: reading, roles: roles, using: using, check: nil)
         return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
-            if case .drop(let name, ifExists: true) = statement.action, dataset.spec.access.policies[name] == nil {
-                return [LeibrixError(.undefinedObject, "policy \"\(name)\" does not exist, skipping")]
-            }
-            try await change(dataset) { (access) throws(LeibrixError) in
-                if statement.orReplace, case .create(let name, _) = statement.action { access.policies[name] = nil }
-                try access.apply(statement.action, roles, condition)
-            }
-            return []
+            let name: DatasetName = dataset.spec.qualifiedName
+            var trial: DatasetAccess = dataset.spec.access
+            let notice: String? = try edit.apply(to: &trial, of: name)
+            try await change(dataset) { (access) throws(LeibrixError) in _ = try edit.apply(to: &access, of: name) }
+            return context.wanted(notice.map { [TablePolicyHandler.notice($0)] } ?? [])
         }
     }
 
     /// The condition as it is stored, once the engine has planned it.
-    private func checked(_ written: String, on spec: DatasetSpec) async throws(LeibrixError) -> PolicyBinder.Bound {
-        let bound = try await PolicyBinder(context).bind(written, on: spec.qualifiedName.name)
-        var policy = DatasetAccess.Policy(roles: [], isRestrictive: false, condition: bound.condition)
-        policy.dependencies = bound.dependencies
-        let condition = PolicyText(policy, on: spec.qualifiedName, context.tableCatalog)
+    private func checked(_ written: String, on spec: DatasetSpec) async throws(LeibrixError) -> TablePolicy.Condition {
+        let found = try await PolicyBinder(context).bind(written, on: spec.qualifiedName.name)
+        let bound = TablePolicy.Condition(onDataset: found.condition, dependencies: found.dependencies)
+        let condition = PolicyText(bound, on: spec.qualifiedName, context.tableCatalog)
             .enforced(named: "", context.datasetDirectory)
         var trial = AccessProfile(context)
         try trial.add(condition, on: spec, context)
@@ -70,50 +69,6 @@ extension AccessHandler {
             throw error
         }
         return bound
-    }
-}
-
-extension DatasetAccess {
-    fileprivate mutating func apply(
-        _ action: PolicyStatement.Action, _ roles: Set<String>, _ bound: PolicyBinder.Bound?
-    )
-        throws(LeibrixError)
-    {
-        switch action {
-        case .create(let name, let isRestrictive):
-            var policy = Policy(
-                roles: roles.isEmpty ? [PrivilegeGrant.everybody] : roles, isRestrictive: isRestrictive,
-                condition: bound?.condition ?? "false")
-            policy.dependencies = bound?.dependencies
-            try add(policy, name)
-        case .alter(let name):
-            var policy = try remove(name)
-            if !roles.isEmpty { policy.roles = roles }
-            if let bound { (policy.condition, policy.dependencies) = (bound.condition, bound.dependencies) }
-            try add(policy, name)
-        case .rename(let name, let new): try add(remove(name), new)
-        case .drop(let name, _):
-            // Dropping the last policy must not show all rows.
-            rowSecurity = filtersRows
-            _ = try remove(name)
-        case .setRowSecurity(let isOn, _): rowSecurity = isOn
-        }
-    }
-
-    private mutating func add(_ policy: Policy, _ name: String) throws(LeibrixError) {
-        guard policies.updateValue(policy, forKey: name) == nil else {
-            throw LeibrixError(.duplicateObject, "policy \"\(name)\" already exists", hint: "ALTER POLICY changes it.")
-        }
-        guard policies.count <= Self.policiesMax else {
-            throw LeibrixError(
-                .limitExceeded, "a dataset has at most \(Self.policiesMax) policies",
-                hint: "One policy serves many users by current_user.")
-        }
-    }
-
-    private mutating func remove(_ name: String) throws(LeibrixError) -> Policy {
-        if let policy = policies.removeValue(forKey: name) { return policy }
-        throw LeibrixError(.undefinedObject, "policy \"\(name)\" does not exist", hint: "leibrix.policies lists them.")
     }
 }
 

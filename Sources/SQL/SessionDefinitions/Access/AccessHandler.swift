@@ -77,7 +77,7 @@ package struct AccessHandler: StatementWork {
             try await context.server.configuration.cluster?.willDefine()
             _ = try await GrantHandler(context).changePrivileges(rest, revokes: revokes, parsed)
         }
-        let columns: DatasetAccess.Columns =
+        let columns: ColumnSet =
             grant.columns.isEmpty ? .all : .only(Set(grant.columns.map { ColumnDefinition.folded($0.name) }))
         let members = roles.map { ($0, context.users.roles(of: $0).union([$0])) }
         return try await context.administering(parsed, tag: tag) { () async throws(LeibrixError) in
@@ -93,7 +93,9 @@ package struct AccessHandler: StatementWork {
                     }
                 }
                 for (role, all) in members {
-                    let held = context.users.user(role)?.isAdministrator == true ? .all : access.columns(for: all)
+                    let member = Requester(
+                        roles: all, isAdministrator: context.users.user(role)?.isAdministrator == true)
+                    let held: ColumnSet = access.rights.decide(.select, for: member).columns
                     let surprises =
                         revokes ? (columns.names ?? [""]).contains(where: held.allows) : held == .all && columns != .all
                     if surprises { notices.append(Self.stillReads(role, dataset.spec.name)) }

@@ -17,9 +17,9 @@ struct PolicyBinder: StatementWork {
 
     /// `own` is the name of the policy's relation, without its schema.
     func bind(_ written: String, on own: String) async throws(LeibrixError) -> Bound {
-        guard written.utf8.count <= DatasetAccess.conditionBytesMax else {
+        guard written.utf8.count <= RowSecurity.conditionBytesMax else {
             throw LeibrixError(
-                .limitExceeded, "a policy's condition has at most \(DatasetAccess.conditionBytesMax) bytes",
+                .limitExceeded, "a policy's condition has at most \(RowSecurity.conditionBytesMax) bytes",
                 hint: "Keep long lists in a table or dataset, and read it in a subquery.")
         }
         let resolver = RelationResolver(context)
@@ -40,15 +40,15 @@ struct PolicyBinder: StatementWork {
     func migrate() async throws(LeibrixError) {
         for spec in context.datasetDirectory.all.map(\.spec) where !spec.isShard {
             var found: [String: Bound] = [:]
-            for policy in spec.access.policies.values where policy.dependencies == nil {
-                found[policy.condition] = try await bind(stored: policy.condition, on: spec.qualifiedName.name)
+            for condition in spec.access.conditions.values where !condition.isBound {
+                found[condition.text] = try await bind(stored: condition.text, on: spec.qualifiedName.name)
             }
             guard !found.isEmpty else { continue }
             try await context.server.datasets?.changeAccess(spec.name) { [found] access in
-                for (name, policy) in access.policies where policy.dependencies == nil {
-                    guard let bound = found[policy.condition] else { continue }
-                    access.policies[name]?.condition = bound.condition
-                    access.policies[name]?.dependencies = bound.dependencies
+                for (name, condition) in access.conditions where !condition.isBound {
+                    guard let bound = found[condition.text] else { continue }
+                    access.rowSecurity.policies[name]?.using = TablePolicy.Condition(
+                        onDataset: bound.condition, dependencies: bound.dependencies)
                 }
             }
         }

@@ -9,22 +9,21 @@ internal import StreamHost
 
 package struct PolicyGuard: StatementWork {
     private struct Entry {
-        let relation: DatasetName
-        let kind: String
+        let secured: SecuredRelation
         let name: String
-        let policy: DatasetAccess.Policy
-        /// For a policy of a table or materialized view, which has an entry for each condition.
-        var condition: TablePolicy.Condition?
+        /// A policy has an entry for each of its conditions.
+        let condition: TablePolicy.Condition
 
-        var dependencies: [PolicyDependency] { (policy.dependencies ?? []) + [condition?.own].compactMap(\.self) }
+        var relation: DatasetName { secured.name }
+        var dependencies: [PolicyDependency] { condition.dependencies + (secured.isDataset ? [] : [condition.own]) }
 
-        func text(_ catalog: TableCatalog) -> PolicyText { PolicyText(policy, on: relation, catalog) }
+        func text(_ catalog: TableCatalog) -> PolicyText { PolicyText(condition, on: relation, catalog) }
 
         func refusal(_ action: String, _ what: String) -> LeibrixError {
             LeibrixError(
                 .objectInUse, "cannot \(action) \(what) because a policy depends on it",
-                detail: "policy \(name) on \(kind) \(relation) depends on \(what)",
-                hint: "\(condition == nil ? "An administrator" : "Its owner") must ALTER or DROP the policy first. "
+                detail: "policy \(name) on \(secured.title) depends on \(what)",
+                hint: "\(secured.isDataset ? "An administrator" : "Its owner") must ALTER or DROP the policy first. "
                     + "CASCADE does not drop policies.",
                 sqlState: "2BP01")
         }
@@ -35,28 +34,16 @@ package struct PolicyGuard: StatementWork {
     package init(context: StatementContext) { self.context = context }
 
     /// With what the transaction has changed.
-    private var entries: [Entry] { datasetEntries + tableEntries }
-
-    private var datasetEntries: [Entry] {
-        context.datasetDirectory.all.filter { !$0.spec.isShard }.flatMap { record in
-            record.spec.access.policies.sorted { $0.key < $1.key }.map {
-                Entry(relation: record.spec.qualifiedName, kind: "dataset", name: $0, policy: $1)
-            }
+    private var entries: [Entry] {
+        let datasets: [SecuredRelation] = context.datasetDirectory.all.map {
+            SecuredRelation(dataset: $0.spec.qualifiedName, $0.spec.access.rowSecurity)
         }
-    }
-
-    private var tableEntries: [Entry] {
-        let relations = SecuredRelation.all(context.tableCatalog) { context.server.streams?.object($0) }.filter {
+        let others = SecuredRelation.all(context.tableCatalog) { context.server.streams?.object($0) }.filter {
             $0.id != nil || !$0.owner.isEmpty && context.work.views.dropped[$0.name.name] == nil
         }
-        return relations.flatMap { relation in
+        return (datasets + others).flatMap { relation in
             relation.security.policies.sorted { $0.key < $1.key }.flatMap { name, policy in
-                policy.conditions.map { condition in
-                    var stored = DatasetAccess.Policy(roles: [], isRestrictive: false, condition: condition.text)
-                    stored.dependencies = condition.dependencies
-                    return Entry(
-                        relation: relation.name, kind: relation.kind, name: name, policy: stored, condition: condition)
-                }
+                policy.conditions.map { Entry(secured: relation, name: name, condition: $0) }
             }
         }
     }
@@ -85,8 +72,8 @@ package struct PolicyGuard: StatementWork {
                 }
                 if others[1] > others[0] { throw entry.refusal("overload", dependency.title) }
             }
-            if let condition = entry.condition, condition.current(after) == nil, condition.current(before) != nil {
-                throw entry.refusal("rename", condition.own.title)
+            if entry.condition.current(after) == nil, entry.condition.current(before) != nil {
+                throw entry.refusal("rename", entry.condition.own.title)
             }
         }
     }
@@ -101,7 +88,7 @@ package struct PolicyGuard: StatementWork {
         while let id = open.popLast() {
             open += catalog.views.filter { $0.reads.contains(id) && gone.insert($0.id).inserted }.map(\.id)
         }
-        for entry in entries where entry.condition?.own.id.map(gone.contains) != true {
+        for entry in entries where entry.condition.own.id.map(gone.contains) != true {
             let lost = entry.dependencies.first { dependency in
                 guard let id = dependency.id else { return false }
                 let schema = catalog.function(id)?.schema ?? catalog.type(id)?.schema
@@ -120,7 +107,7 @@ package struct PolicyGuard: StatementWork {
     }
 
     func refuse(dropOfStreams names: [String]) throws(LeibrixError) {
-        for entry in entries where entry.condition?.own.kind != .stream || !names.contains(entry.relation.name) {
+        for entry in entries where entry.condition.own.kind != .stream || !names.contains(entry.relation.name) {
             guard let lost = entry.dependencies.first(where: { $0.kind == .stream && names.contains($0.name) }) else {
                 continue
             }
@@ -140,25 +127,24 @@ package struct PolicyGuard: StatementWork {
     package func changes(renaming old: DatasetName, to new: DatasetName) throws(LeibrixError) -> [AccessChange] {
         var changes: [AccessChange] = []
         for entry in entries {
-            var policy = entry.policy
-            let isOwn = entry.condition == nil && entry.relation == old
-            if isOwn { policy.condition = try requalified(entry, as: new) }
-            for (place, dependency) in entry.dependencies.enumerated()
+            var condition: TablePolicy.Condition = entry.condition
+            let isOwn = entry.secured.isDataset && entry.relation == old
+            if isOwn { condition.text = try requalified(entry, as: new) }
+            for (place, dependency) in entry.condition.dependencies.enumerated()
             where dependency.kind == .dataset && dependency.path.key.lowercased() == old.key.lowercased() {
-                policy.condition = try SQLText(policy.condition).renaming(
+                condition.text = try SQLText(condition.text).renaming(
                     (dependency.schema, dependency.name), to: (new.schema, new.name), isInPath: false)
-                policy.dependencies?[place].schema = new.schema
-                policy.dependencies?[place].name = new.name
+                condition.dependencies[place].schema = new.schema
+                condition.dependencies[place].name = new.name
             }
-            guard policy != entry.policy else { continue }
-            // No commit changes both the dataset's record and the tables' catalog.
-            guard entry.condition == nil else { throw entry.refusal("rename", "dataset \(old)") }
-            let (name, before, after) = (entry.name, entry.policy, policy)
+            guard condition != entry.condition else { continue }
+            // A rename is stored at once, and the tables' catalog only with the commit.
+            guard entry.secured.isDataset else { throw entry.refusal("rename", "dataset \(old)") }
+            let (name, before, after) = (entry.name, entry.condition, condition)
             changes.append(
                 AccessChange(dataset: isOwn ? new.key : entry.relation.key) { access in
-                    guard access.policies[name]?.condition == before.condition else { return }
-                    access.policies[name]?.condition = after.condition
-                    access.policies[name]?.dependencies = after.dependencies
+                    guard access.conditions[name]?.text == before.text else { return }
+                    access.rowSecurity.policies[name]?.using = after
                 })
         }
         return changes
@@ -166,9 +152,9 @@ package struct PolicyGuard: StatementWork {
 
     /// A condition with its own dataset's new name before columns.
     private func requalified(_ entry: Entry, as new: DatasetName) throws(LeibrixError) -> String {
-        let (text, old) = (try SQLText(entry.policy.condition), entry.relation)
+        let (text, old) = (try SQLText(entry.condition.text), entry.relation)
         let mentions = text.columnMentions().filter { $0.relation?.lowercased() == old.name.lowercased() }
-        guard !mentions.isEmpty else { return entry.policy.condition }
+        guard !mentions.isEmpty else { return entry.condition.text }
         let names = [old.name.lowercased(), new.name.lowercased()]
         let isAmbiguous = text.tokens.indices.contains { place in
             names.contains(text.name(text.tokens[place])?.lowercased() ?? "") && text.token(at: place + 1).kind != .dot

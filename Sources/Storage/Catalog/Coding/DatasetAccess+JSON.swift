@@ -2,44 +2,50 @@ package import Base
 
 extension DatasetAccess: ControlRecordCoding {
     package var json: JSON {
-        let granted = grants.sorted { $0.key < $1.key }.map {
-            JSON.Member($0, $1.names.map(JSON.init(names:)) ?? "all")
+        let granted: [JSON.Member] = explicitGrants.map {
+            JSON.Member($0.grantee, $0.columns.names.map(JSON.init(names:)) ?? "all")
         }
-        let named = policies.sorted { $0.key < $1.key }.map { name, policy in
-            let roles = JSON(names: policy.roles.sorted())
-            let dependencies: JSON = policy.dependencies.map { .array($0.map(\.json)) } ?? .null
+        let named: [JSON.Member] = rowSecurity.policies.sorted { $0.key < $1.key }.map { name, policy in
+            let dependencies: JSON = .array(policy.using?.dependencies.map(\.json) ?? [])
             return JSON.Member(
                 name,
                 [
-                    "roles": roles, "restrictive": .bool(policy.isRestrictive), "using": .string(policy.condition),
-                    "dependencies": dependencies,
+                    "roles": JSON(names: policy.roles.sorted()), "restrictive": .bool(policy.isRestrictive),
+                    "using": .string(policy.using?.text ?? "false"),
+                    "dependencies": policy.using?.isBound == true ? dependencies : .null,
                 ])
         }
+        let revoked: Set<String> = defaultGrant?.exceptions ?? [PrivilegeGrant.everybody]
+        let isEnabled: JSON = filtersRows || isRowSecurityDisabled ? .bool(filtersRows) : .null
         return [
             "version": .integer(version), "revoked": JSON(names: revoked.sorted()), "grants": .object(granted),
-            "policies": .object(named), "row_security": rowSecurity.map { .bool($0) } ?? .null,
-            "private": .bool(isPrivate),
+            "policies": .object(named), "row_security": isEnabled, "private": .bool(isPrivate),
         ]
     }
 
     package init?(json: JSON) {
         guard let version = json["version"]?.integer, let revoked = json["revoked"]?.names else { return nil }
         self.init()
-        (self.version, self.revoked, rowSecurity) = (version, Set(revoked), json["row_security"]?.bool)
+        self.version = version
+        setDefaultGrant(except: Set(revoked))
         isPrivate = json["private"]?.bool ?? revoked.contains(PrivilegeGrant.everybody)
         for member in json["grants"]?.members ?? [] {
-            grants[member.name] = member.value == "all" ? .all : .only(Set(member.value.names ?? []))
+            grant(member.value == "all" ? .all : .only(Set(member.value.names ?? [])), to: member.name)
         }
         for member in json["policies"]?.members ?? [] {
-            guard let roles = member.value["roles"]?.names, let condition = member.value["using"]?.string,
+            guard let roles = member.value["roles"]?.names, let text = member.value["using"]?.string,
                 let isRestrictive = member.value["restrictive"]?.bool
             else { return nil }
-            policies[member.name] = Policy(roles: Set(roles), isRestrictive: isRestrictive, condition: condition)
-            guard let stored = member.value["dependencies"]?.array else { continue }
-            let dependencies = stored.compactMap { PolicyDependency(json: $0) }
-            guard dependencies.count == stored.count else { return nil }
-            policies[member.name]?.dependencies = dependencies
+            let stored: [JSON]? = member.value["dependencies"]?.array
+            let dependencies: [PolicyDependency] = (stored ?? []).compactMap { PolicyDependency(json: $0) }
+            guard dependencies.count == stored?.count ?? 0 else { return nil }
+            var policy = TablePolicy(.select, roles: Set(roles), isRestrictive: isRestrictive)
+            policy.using = TablePolicy.Condition(onDataset: text, dependencies: dependencies)
+            policy.using?.isBound = stored != nil
+            rowSecurity.policies[member.name] = policy
         }
+        rowSecurity.isEnabled = json["row_security"]?.bool ?? !rowSecurity.policies.isEmpty
+        isRowSecurityDisabled = json["row_security"]?.bool == false
     }
 }
 

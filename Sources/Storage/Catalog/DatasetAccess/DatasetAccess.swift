@@ -1,103 +1,78 @@
-/// Who may read which columns and rows of a dataset. Administrators read everything.
+/// A dataset's grants and policies, as its record stores them. `rights` judges them.
 ///
-/// A dataset that was created open is read by the tenant's users by default. REVOKE takes that default from a role and
-/// its members, or with PUBLIC from all; what is granted adds up over a user's roles, as in PostgreSQL.
+/// A dataset that was created open has a `defaultGrant` to PUBLIC. Unlike with other grants, REVOKE can take that from
+/// a single role and its members.
 public struct DatasetAccess: Sendable, Hashable {
-    package enum Columns: Sendable, Hashable {
-        case all
-        /// By folded name.
-        case only(Set<String>)
-
-        package static let nothing = Columns.only([])
-
-        /// The empty name asks for any column, as count(*) does.
-        package func allows(_ column: String) -> Bool {
-            guard case .only(let names) = self else { return true }
-            return column.isEmpty ? !names.isEmpty : names.contains(ColumnDefinition.folded(column))
-        }
-
-        /// nil for all.
-        package var names: [String]? { if case .only(let names) = self { names.sorted() } else { nil } }
-
-        func union(_ other: Columns) -> Columns {
-            guard case .only(let own) = self, case .only(let others) = other else { return .all }
-            return .only(own.union(others))
-        }
-    }
-
-    package struct Policy: Sendable, Hashable {
-        package var roles: Set<String>
-        package var isRestrictive: Bool
-        /// In PostgreSQL's dialect, its relations with their schemas.
-        package var condition: String
-        /// nil in a policy of an earlier release, until it is migrated.
-        package var dependencies: [PolicyDependency]?
-
-        package init(roles: Set<String>, isRestrictive: Bool, condition: String) {
-            (self.roles, self.isRestrictive, self.condition) = (roles, isRestrictive, condition)
-        }
-    }
-
-    package static let policiesMax = 256
-    package static let conditionBytesMax = 4_096
+    /// Tells the default grant from one that GRANT has given to PUBLIC.
+    private static let defaultGrantor: String = ""
 
     /// Grows with each change.
     package var version: Int64 = 0
-    /// Roles that do not read by default.
-    package var revoked: Set<String> = []
-    package var grants: [String: Columns] = [:]
-    package var policies: [String: Policy] = [:]
-    /// ENABLE or DISABLE ROW LEVEL SECURITY; nil until either, or until a policy is dropped.
-    package var rowSecurity: Bool?
+    /// The default grant first, then one for each role, in the order of their names.
+    package private(set) var grants: [PrivilegeGrant] = []
+    package var rowSecurity: RowSecurity = RowSecurity()
+    /// After DISABLE ROW LEVEL SECURITY. Otherwise a new policy turns it on.
+    package var isRowSecurityDisabled: Bool = false
     /// It was closed on purpose, so a copy of its definition gets no default privileges.
     package var isPrivate: Bool = false
 
-    public init() {}
+    public init() { setDefaultGrant(except: []) }
 
-    package var filtersRows: Bool { rowSecurity ?? !policies.isEmpty }
-    package var isRestricted: Bool { filtersRows || !revoked.isEmpty }
+    package var filtersRows: Bool { rowSecurity.isEnabled }
+    package var isRestricted: Bool { filtersRows || defaultGrant?.exceptions.isEmpty != true }
 
-    /// `loginRoles` are those before SET ROLE, which must not bring back a default that was revoked.
-    package func columns(for roles: Set<String>, loginRoles: Set<String> = []) -> Columns {
-        let roles = roles.union([PrivilegeGrant.everybody])
-        if revoked.isDisjoint(with: roles), revoked.isDisjoint(with: loginRoles) { return .all }
-        return roles.compactMap { grants[$0] }.reduce(.nothing) { $0.union($1) }
+    /// USING of each policy, by its name.
+    package var conditions: [String: TablePolicy.Condition] { rowSecurity.policies.compactMapValues(\.using) }
+
+    package var defaultGrant: PrivilegeGrant? { grants.first { $0.grantor == Self.defaultGrantor } }
+    /// What GRANT and default privileges have given.
+    package var explicitGrants: [PrivilegeGrant] { grants.filter { $0.grantor != Self.defaultGrantor } }
+
+    /// With PUBLIC among the `roles` there is none.
+    package mutating func setDefaultGrant(except roles: Set<String>) {
+        grants = explicitGrants
+        guard !roles.contains(PrivilegeGrant.everybody) else { return }
+        var open = PrivilegeGrant(
+            grantee: PrivilegeGrant.everybody, privileges: [.select], grantor: Self.defaultGrantor)
+        open.exceptions = roles
+        grants.insert(open, at: 0)
     }
 
-    /// What a row must meet: one of the roles' permissive policies, and all their restrictive ones. nil for all rows.
-    /// `text` gives a policy's condition with the current names of its dependencies.
-    package func condition(for roles: Set<String>, text: (_ name: String, Policy) -> String) -> String? {
-        guard filtersRows else { return nil }
-        let roles = roles.union([PrivilegeGrant.everybody])
-        let own = policies.sorted { $0.key < $1.key }.filter { !$0.value.roles.isDisjoint(with: roles) }
-        let permissive = own.filter { !$0.value.isRestrictive }.map { "(\(text($0, $1)))" }
-        guard !permissive.isEmpty else { return "false" }
-        let all = [permissive.joined(separator: " OR ")] + own.filter(\.value.isRestrictive).map { text($0, $1) }
-        return all.map { "(\($0))" }.joined(separator: " AND ")
+    package func columns(grantedTo role: String) -> ColumnSet {
+        explicitGrants.first { $0.grantee == role }?.columns ?? .nothing
     }
 
-    package mutating func grant(_ columns: Columns, to role: String) {
-        grants[role] = columns.union(grants[role] ?? .nothing)
+    /// Replaces the role's own grant.
+    package mutating func setColumns(_ columns: ColumnSet, grantedTo role: String) {
+        var grant = PrivilegeGrant(grantee: role, privileges: [.select], grantor: UserRecord.adminName)
+        grant.columns = columns
+        let explicit: [PrivilegeGrant] =
+            explicitGrants.filter { $0.grantee != role } + (columns == .nothing ? [] : [grant])
+        grants = [defaultGrant].compactMap(\.self) + explicit.sorted { $0.grantee < $1.grantee }
+    }
+
+    package mutating func grant(_ columns: ColumnSet, to role: String) {
+        setColumns(columns.union(self.columns(grantedTo: role)), grantedTo: role)
     }
 
     /// A role that had all of the dataset's `existing` columns keeps the others. `memberships` include the role.
-    package mutating func revoke(_ columns: Columns, from role: String, memberships: Set<String>, existing: Set<String>)
-    {
-        let hadDefault = revoked.isDisjoint(with: memberships.union([PrivilegeGrant.everybody]))
-        let held = hadDefault ? .all : grants[role] ?? .nothing
-        let left = (held.names.map(Set.init) ?? existing).filter { !columns.allows($0) }
-        grants[role] = left.isEmpty ? nil : .only(left)
-        revoked.insert(role)
+    package mutating func revoke(
+        _ columns: ColumnSet, from role: String, memberships: Set<String>, existing: Set<String>
+    ) {
+        let hadDefault: Bool = defaultGrant?.exceptions.isDisjoint(with: memberships) == true
+        let held: ColumnSet = hadDefault ? .all : self.columns(grantedTo: role)
+        setColumns(.only((held.names.map(Set.init) ?? existing).filter { !columns.allows($0) }), grantedTo: role)
+        if let open = defaultGrant { setDefaultGrant(except: open.exceptions.union([role])) }
         if role == PrivilegeGrant.everybody { isPrivate = true }
     }
 
     package mutating func makePrivate() {
-        revoked.insert(PrivilegeGrant.everybody)
+        setDefaultGrant(except: [PrivilegeGrant.everybody])
         isPrivate = true
     }
 
     /// Whether a grant or a policy is for the role.
     package func names(_ role: String) -> Bool {
-        grants[role] != nil || policies.values.contains { $0.roles.contains(role) }
+        columns(grantedTo: role) != .nothing || rowSecurity.policy(for: role) != nil
     }
 }

@@ -15,13 +15,17 @@ extension DatasetSpec {
     /// For a dataset that is being created with `options`, once it is known whether it is private.
     package mutating func setFirstReaders(by options: [SpecOption]) {
         guard !access.isPrivate, !options.contains(where: { $0.name.lowercased() == "private" }) else { return }
-        access.revoked = [PrivilegeGrant.everybody]
+        access.setDefaultGrant(except: [PrivilegeGrant.everybody])
         guard case .list(let readers)? = options.last(where: { $0.name == Self.readersOptionName })?.value else {
             return
         }
         for case .string(let role) in readers {
             // Not as a grant: a later REVOKE from one role must keep that role out.
-            if role == PrivilegeGrant.everybody { access.revoked = [] } else { access.grant(.all, to: role) }
+            if role == PrivilegeGrant.everybody {
+                access.setDefaultGrant(except: [])
+            } else {
+                access.grant(.all, to: role)
+            }
         }
     }
 }

@@ -34,6 +34,10 @@ public struct PrivilegeGrant: Sendable, Hashable {
     /// Those that the grantee may grant on.
     public var grantable: Set<TablePrivilege>
     public var grantor: String
+    /// Only datasets have, and store, grants on some columns.
+    package var columns: ColumnSet = .all
+    /// Roles whose members it does not reach. Only a dataset's `defaultGrant` has any.
+    package var exceptions: Set<String> = []
 
     public init(grantee: String, privileges: Set<TablePrivilege>, grantable: Set<TablePrivilege> = [], grantor: String) {
         self.grantee = grantee
@@ -46,7 +50,21 @@ public struct PrivilegeGrant: Sendable, Hashable {
 extension [PrivilegeGrant] {
     /// Whether one of a user's roles, or everybody, was granted a privilege.
     public func allows(_ privilege: TablePrivilege, to roles: Set<String>) -> Bool {
-        contains { (roles.contains($0.grantee) || $0.grantee == PrivilegeGrant.everybody) && $0.privileges.contains(privilege) }
+        columns(with: privilege, for: Requester(roles: roles)) == .all
+    }
+
+    /// Grants add up over a user's roles, as in PostgreSQL.
+    func columns(with privilege: TablePrivilege, for requester: Requester) -> ColumnSet {
+        var held: ColumnSet = .nothing
+        for grant in self
+        where (grant.grantee == PrivilegeGrant.everybody || requester.roles.contains(grant.grantee))
+            && grant.privileges.contains(privilege) && grant.exceptions.isDisjoint(with: requester.roles)
+            && grant.exceptions.isDisjoint(with: requester.loginRoles)
+        {
+            guard case .only = grant.columns else { return .all }
+            held = held.union(grant.columns)
+        }
+        return held
     }
 
     /// Whether one of a user's roles may grant a privilege on.

@@ -1,5 +1,8 @@
-/// The row policies of a table or materialized view, and whether they apply.
+/// The row policies of a table, materialized view or dataset, and whether they apply.
 package struct RowSecurity: Sendable, Hashable {
+    package static let policiesMax: Int = 256
+    package static let conditionBytesMax: Int = 4_096
+
     /// ENABLE ROW LEVEL SECURITY. Without it the policies are stored and have no effect.
     package var isEnabled = false
     /// FORCE ROW LEVEL SECURITY: the policies apply to the owner too.
@@ -10,9 +13,21 @@ package struct RowSecurity: Sendable, Hashable {
 
     package var isEmpty: Bool { !isEnabled && !isForced && policies.isEmpty }
 
-    /// Whether the policies apply to a user who has `roles` and is no administrator.
-    package func restricts(_ roles: Set<String>, owner: String) -> Bool {
-        isEnabled && (isForced || !roles.contains(owner))
+    /// Those for one of the roles or for PUBLIC, in the order of their names.
+    package func policies(for roles: Set<String>) -> [(name: String, policy: TablePolicy)] {
+        policies.filter { $1.roles.contains(PrivilegeGrant.everybody) || !$1.roles.isDisjoint(with: roles) }
+            .sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+    }
+
+    /// What a row must meet: one of the permissive policies, which come first and have no name, and each restrictive
+    /// one. Without a permissive policy no row does.
+    package static func combine(_ conditions: [(name: String, isRestrictive: Bool, sql: String)])
+        -> [(name: String, sql: String)]
+    {
+        let permissive: [String] = conditions.filter { !$0.isRestrictive }.map { "(\($0.sql))" }
+        guard !permissive.isEmpty else { return [("", "false")] }
+        return [("", permissive.joined(separator: " OR "))]
+            + conditions.filter(\.isRestrictive).map { ($0.name, $0.sql) }
     }
 
     /// The name of a policy that is for the role.
@@ -35,6 +50,13 @@ package struct TablePolicy: Sendable, Hashable {
         /// The policy's own relation, with the columns that the text names.
         package var own: PolicyDependency
         package var dependencies: [PolicyDependency]
+        /// False in a dataset's policy of an earlier release, until its dependencies have been looked up.
+        package var isBound: Bool = true
+
+        /// A dataset's policy is part of the dataset's record, so `own` need not identify it.
+        package init(onDataset text: String, dependencies: [PolicyDependency]) {
+            self.init(text, own: PolicyDependency(.dataset, schema: "", name: ""), dependencies: dependencies)
+        }
 
         package init(_ text: String, own: PolicyDependency, dependencies: [PolicyDependency]) {
             (self.text, self.own, self.dependencies) = (text, own, dependencies)

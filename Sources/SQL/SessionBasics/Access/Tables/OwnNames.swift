@@ -70,11 +70,9 @@ package struct OwnNames {
 
 extension TablePolicy.Condition {
     /// In the form that `PolicyText` translates further. nil where `OwnNames` cannot translate it.
-    package func current(_ catalog: TableCatalog) -> DatasetAccess.Policy? {
+    package func current(_ catalog: TableCatalog) -> TablePolicy.Condition? {
         guard let text = (try? OwnNames(self))?.translated(catalog) else { return nil }
-        var policy = DatasetAccess.Policy(roles: [], isRestrictive: false, condition: text)
-        policy.dependencies = dependencies
-        return policy
+        return TablePolicy.Condition(text, own: own, dependencies: dependencies)
     }
 
     /// With a missing dependency, a condition that cannot be planned: its users get an error, and never rows.

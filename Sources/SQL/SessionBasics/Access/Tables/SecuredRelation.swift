@@ -4,14 +4,20 @@ internal import SQLSyntax
 package import StreamHost
 internal import TableEngine
 
-/// A table or materialized view, as row security sees it. Mirrors are tables.
+/// A table, materialized view or dataset, as row security sees it. Mirrors are tables.
 package struct SecuredRelation: Sendable {
-    /// nil for a materialized view of the stream host, which is known by its name.
+    /// nil for a dataset and for a materialized view of the stream host, which are known by their names.
     package let id: TableID?
     package let name: DatasetName
     package let isTable: Bool
     package let owner: String
     package var security: RowSecurity
+    package private(set) var isDataset: Bool = false
+
+    package init(dataset name: DatasetName, _ security: RowSecurity) {
+        (id, self.name, isTable, owner, self.security) = (nil, name, false, "", security)
+        isDataset = true
+    }
 
     package init(_ table: TableDefinition) {
         (id, name, isTable) = (table.id, DatasetName(schema: table.schema, name: table.name), true)
@@ -48,7 +54,12 @@ package struct SecuredRelation: Sendable {
             + names.sorted().map { SecuredRelation(hostView: $0, object($0), catalog) }
     }
 
-    package var kind: String { isTable ? "table" : "materialized view" }
+    /// Whether its policies apply to a user who has `roles` and is no administrator.
+    package func restricts(_ roles: Set<String>) -> Bool {
+        RelationRights(owner: owner, security: security).decide(.select, for: Requester(roles: roles)).filtersRows
+    }
+
+    package var kind: String { isTable ? "table" : isDataset ? "dataset" : "materialized view" }
     /// As an error names it.
     package var title: String { "\(kind) \(name)" }
 

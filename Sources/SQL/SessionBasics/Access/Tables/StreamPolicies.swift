@@ -45,7 +45,7 @@ package struct StreamPolicies {
     }
 
     private func restricting(_ roles: Set<String>) -> [SecuredRelation] {
-        secured.filter { $0.security.restricts(roles, owner: $0.owner) }
+        secured.filter { $0.restricts(roles) }
     }
 
     private func restriction(among candidates: [SecuredRelation], from first: StreamObject) -> SecuredRelation? {

@@ -22,9 +22,7 @@ package final class RowRules: Sendable {
     private let rules: [Rule]
 
     init(_ relation: SecuredRelation, roles: Set<String>, _ catalog: TableCatalog, _ context: StatementContext) {
-        let roles = roles.union([PrivilegeGrant.everybody])
-        let own = relation.security.policies.filter { !$0.value.roles.isDisjoint(with: roles) }
-        rules = own.sorted { $0.key < $1.key }.map { name, policy in
+        rules = relation.security.policies(for: roles).map { name, policy in
             func rewritten(_ condition: TablePolicy.Condition, _ functions: SettingFunctions?) -> RewrittenSQL? {
                 let text = condition.enforced(named: name, catalog, context.rightsDirectory, inlining: functions)
                 // It was read when it was stored. Should it be unreadable now, no row meets it.
@@ -70,12 +68,10 @@ package final class RowRules: Sendable {
     private func conditions(
         for command: TablePolicy.Command, _ side: (Rule) -> RewrittenSQL?, session: (SessionReference) -> String
     ) -> [(name: String, sql: String)] {
-        var (permissive, restrictive) = ([String](), [(name: String, sql: String)]())
-        for rule in rules where rule.policy.command == command || rule.policy.command == .all {
-            guard let sql = side(rule)?.assemble(session: session).sql else { continue }
-            if rule.policy.isRestrictive { restrictive.append((rule.name, sql)) } else { permissive.append("(\(sql))") }
-        }
-        return permissive.isEmpty ? [("", "false")] : [("", permissive.joined(separator: " OR "))] + restrictive
+        RowSecurity.combine(
+            rules.filter { $0.policy.command == command || $0.policy.command == .all }.compactMap { rule in
+                side(rule).map { (rule.name, rule.policy.isRestrictive, $0.assemble(session: session).sql) }
+            })
     }
 
     /// As in a filter, a setting that is not set is NULL.

@@ -85,7 +85,7 @@ final class TablePolicies: Sendable {
         }
         func rules(_ relations: [SecuredRelation], _ roles: Set<String>?) -> [RowRules] {
             guard let roles else { return [] }
-            return relations.filter { $0.security.restricts(roles, owner: $0.owner) }.map {
+            return relations.filter { $0.restricts(roles) }.map {
                 RowRules($0, roles: roles, catalog, context)
             }
         }

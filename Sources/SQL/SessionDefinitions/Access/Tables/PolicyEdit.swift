@@ -3,7 +3,7 @@ internal import Catalog
 internal import SQLSyntax
 internal import SessionCore
 
-/// What a statement does to the row security of a table or materialized view, with its names resolved.
+/// What a statement does to the row security of a table, materialized view or dataset, with its names resolved.
 struct PolicyEdit: Sendable {
     let statement: PolicyStatement
     let roles: Set<String>
@@ -38,6 +38,16 @@ struct PolicyEdit: Sendable {
         return nil
     }
 
+    /// Unlike a table's, a dataset's first policy turns row security on.
+    func apply(to access: inout DatasetAccess, of name: DatasetName) throws(LeibrixError) -> String? {
+        var relation = SecuredRelation(dataset: name, access.rowSecurity)
+        if case .create = statement.action, !access.isRowSecurityDisabled { relation.security.isEnabled = true }
+        let notice: String? = try apply(to: &relation)
+        access.rowSecurity = relation.security
+        if case .setRowSecurity(let isEnabled?, _) = statement.action { access.isRowSecurityDisabled = !isEnabled }
+        return notice
+    }
+
     private func edited(_ policy: TablePolicy, of relation: SecuredRelation) throws(LeibrixError) -> TablePolicy {
         var policy = policy
         if !roles.isEmpty { policy.roles = roles }
@@ -61,9 +71,9 @@ struct PolicyEdit: Sendable {
             throw LeibrixError(
                 .duplicateObject, "\(Self.title(name, relation)) already exists", hint: "ALTER POLICY changes it.")
         }
-        guard relation.security.policies.count <= DatasetAccess.policiesMax else {
+        guard relation.security.policies.count <= RowSecurity.policiesMax else {
             throw LeibrixError(
-                .limitExceeded, "a \(relation.kind) has at most \(DatasetAccess.policiesMax) policies",
+                .limitExceeded, "a \(relation.kind) has at most \(RowSecurity.policiesMax) policies",
                 hint: "One policy serves many users by current_user.")
         }
     }

@@ -59,7 +59,7 @@ package struct TablePolicyHandler: StatementWork {
         context.noteDefinitions()
     }
 
-    private static func notice(_ message: String) -> LeibrixError {
+    static func notice(_ message: String) -> LeibrixError {
         LeibrixError(.undefinedObject, message, sqlState: "00000")
     }
 
