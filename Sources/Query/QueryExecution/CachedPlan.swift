@@ -36,6 +36,8 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     private var shaped: (text: ShapedText, translatedFor: Dependencies)?
     /// The transaction's time at its last bind, if it holds that and no other state.
     private(set) var boundMomentMicros: Int64?
+    /// DuckDB has bound it again as it started. It keeps nothing of that, and so would do it for each further run.
+    var wasBoundLate: Bool = false
 
     static func prepare(
         _ sql: String, _ caution: Caution, as part: PlanPart, _ shaped: ShapedText?, on connection: Connection
@@ -119,16 +121,21 @@ package final class CachedPlan: QueryPlan, SampleQuery {
 
     package var holdsValues: Bool { holdsState || !(isOpen || numbers.isEmpty) }
 
-    func makeGeneric(_ parameters: QueryParameters) throws(LeibrixError) -> Bool {
+    /// Returns why it cannot become a generic plan, or nil.
+    func makeGeneric(_ parameters: QueryParameters, _ policyValues: PolicyValues) throws(LeibrixError) -> String? {
         _ = try set(parameters)
-        return query.makeGeneric()
+        return query.makeGeneric(policyValues)
     }
 
-    func beginGeneric(_ parameters: QueryParameters, keeping kept: Dependencies?) throws(LeibrixError)
-        -> PreparedQuery.GenericFit
-    {
+    /// Sets the parameters of a generic plan, and returns whether it was made for such values.
+    func setGeneric(_ parameters: QueryParameters) throws(LeibrixError) -> Bool {
         _ = try set(parameters)
-        return query.beginGeneric(keeping: kept)
+        return query.fitsGenericPlan
+    }
+
+    func executeGeneric(_ dependencies: Dependencies, _ policyValues: PolicyValues) throws(LeibrixError) -> QueryResult
+    {
+        try query.executeGeneric(dependencies, policyValues)
     }
 
     package func bind(_ parameters: QueryParameters, tableRows: Int, on connection: Connection) throws(LeibrixError)

@@ -42,6 +42,8 @@ package final class Engine: Sendable {
     ) {
         (self.results, self.database) = (results, database)
         let binds = metrics.counter("leibrix_binds_total", "Statements that DuckDB has bound on executors.")
+        let optimizerRuns: Counter = metrics.counter(
+            "leibrix_optimizer_runs_total", "Plans that DuckDB's optimizer has worked on, on executors.")
         let queueFull: LeibrixError = LeibrixError(
             .queueFull, "\(limits.queued) statements are waiting already",
             hint: "Try again later, or raise max_queued_statements.")
@@ -72,7 +74,7 @@ package final class Engine: Sendable {
         (learner, relearning) = (options.choosesPlans ? anyLearner : nil, anyLearner.map { ($0, database) })
         executors = ExecutorPool(
             database: database, executorsMax: limits.executors, keptMax: limits.running, admission: aggregates,
-            defersJoinIndexes: learner != nil, binds: binds)
+            defersJoinIndexes: learner != nil, binds: binds, optimizerRuns: optimizerRuns)
         memoryQueue = MemoryQueue(metrics) { [executors] in
             let (counts, memory) = (executors.counts, database.memoryUse)
             return MemoryQueue.Load(
@@ -126,11 +128,8 @@ package final class Engine: Sendable {
         var (request, policy) = (request, QueryRetries())
         request.observed = ObservedRun(request.routed, reruns, subqueries, learner)
         request.observed?.recipes = scheduled.recipes.withLock { $0 }
-        // An error of a generic plan would end a held executor's transaction.
-        if learner != nil, held == nil, request.profile.accelerates, request.routed?.inputs.isDryRun != true,
-            request.routed?.shape?.plan.followsMismatch != true
-        {
-            request.genericProfile = request.profile
+        if learner != nil, request.profile.accelerates, request.routed?.shape?.plan.followsMismatch != true {
+            request.genericProfile = GenericProfile(request.profile, request.policySlots)
         }
         if let shape = request.routed?.shape, shape.plan != .accelerated {
             request.profile.setMode(accelerates: false, isReference: shape.plan == .reference)
@@ -248,25 +247,24 @@ package final class Engine: Sendable {
         _ request: EngineRequest, _ executor: Executor, _ control: StatementControl,
         _ giveBack: @escaping @Sendable (Executor) -> Void
     ) throws(LeibrixError) -> EngineStream {
-        let damageBefore = MappedFile.damageCount
-        try executor.apply(request.profile)
+        let (damageBefore, isDryRun): (UInt64, Bool) = (MappedFile.damageCount, request.routed?.inputs.isDryRun == true)
         executor.connection.setScanToken(request.scanToken)
         executor.connection.setMoment(request.momentMicros)
         executor.connection.setSession(request.session, replay: request.replay)
         executor.connection.revive()
-        if let profile = request.genericProfile {
-            if let result = try runGenericPlan(request, profile, executor, control) {
-                planHits.add()
-                genericRuns.add()
-                let check: PlanCheck? = try planCheck(executor.lastGenericPlan, isHit: true, request, executor)
-                let stream: EngineStream = EngineStream(
-                    result, isPlanHit: true, callsSession: false, on: executor, damageBefore: damageBefore,
-                    giveBack: giveBack)
-                (stream.observed, stream.check) = (request.observed, check)
-                return stream
-            }
-            try executor.apply(request.profile)
+        if !isDryRun, let profile = request.genericProfile,
+            let result = try runGenericPlan(request, profile, executor, control)
+        {
+            planHits.add()
+            genericRuns.add()
+            let check: PlanCheck? = try planCheck(executor.lastGenericPlan, isHit: true, request, executor)
+            let stream: EngineStream = EngineStream(
+                result, isPlanHit: true, callsSession: false, on: executor, damageBefore: damageBefore,
+                giveBack: giveBack)
+            (stream.observed, stream.check, stream.hasGenericPlan) = (request.observed, check, true)
+            return stream
         }
+        try executor.apply(request.profile)
         let began: Int = CPUClock.threadNanos()
         let (plan, isHit) = try findPlan(request, executor)
         if request.plansAnew { plan.prepared.isUnsplittable = true }
@@ -275,7 +273,11 @@ package final class Engine: Sendable {
         // Its description has made it.
         let earlierNanos: Int = isHit ? plan.planningNanos : 0
         var result = try run(plan, request, executor)
-        if let routed = request.routed, routed.inputs.isDryRun { routed.planMiss = PlanMiss.explain(miss, of: plan) }
+        if isDryRun, let reason = PlanMiss.explain(miss, of: plan) {
+            request.routed?.planMiss =
+                request.genericProfile.map { executor.explain(reason, request.text.sql, $0, request.parameters) }
+                ?? reason
+        }
         // Made before a relation of that name was another one.
         if isHit, let expected = request.expected, !Self.describes(expected, result?.columns ?? expected) {
             result = nil
@@ -285,7 +287,7 @@ package final class Engine: Sendable {
             try Self.check(expected, result?.columns ?? request.routed?.cached?.fields ?? expected)
         }
         if executor.connection.takeCalls() { plan.prepared.callsSession = true }
-        if request.genericProfile != nil, plan.holdsValues || miss == .absent {
+        if !isDryRun, request.genericProfile != nil, plan.holdsValues || miss == .absent {
             let ownNanos: Int = earlierNanos + CPUClock.threadNanos() - began
             let nanos: Int = max(ownNanos, request.observed?.spentNanos(on: executor.connection) ?? 0)
             executor.noteCustomRun(plan, isNew: miss == .absent, request, nanos: nanos)
@@ -349,7 +351,12 @@ package final class Engine: Sendable {
         let began = request.observed == nil ? 0 : CPUClock.threadNanos()
         let facts = try plan.bind(request.parameters, tableRows: tableRows, on: executor.connection)
         defer { extendLifetime(facts) }
-        guard let routed = request.routed else { return try plan.prepared.execute() }
+        var late: QueryFacts?
+        guard let routed = request.routed else {
+            // A plan that holds values is bound for each run anyway.
+            defer { plan.prepared.wasBoundLate = late != nil && !plan.prepared.hasParameters && !plan.holdsValues }
+            return try executor.connection.noteFacts(in: &late) { () throws(LeibrixError) in try plan.execute() }
+        }
         if let facts { routed.bound(facts) }
         guard !routed.inputs.isDryRun else { return nil }
         switch routed.nextStep {
@@ -359,10 +366,9 @@ package final class Engine: Sendable {
         case .askSources: throw LeibrixError(.internal, "a query for the sources was started on an executor")
         }
         request.observed?.willExecute(request, plan, facts, boundAt: began, on: executor.connection)
-        var late: QueryFacts?
         defer { if late != nil { request.observed?.boundLate() } }
         defer { if facts == nil || late != nil { routed.boundLate(late) } }
-        return try executor.connection.noteFacts(in: &late) { () throws(LeibrixError) in try plan.prepared.execute() }
+        return try executor.connection.noteFacts(in: &late) { () throws(LeibrixError) in try plan.execute() }
     }
 
     package static func check(_ expected: [DataType.Field], _ columns: [DataType.Field]) throws(LeibrixError) {

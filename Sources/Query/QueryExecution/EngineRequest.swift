@@ -154,8 +154,10 @@ package struct EngineRequest: Sendable {
     /// Of a query that reads datasets, or aggregates a large table.
     package var routed: RoutedQuery?
     var observed: ObservedRun?
+    /// nil unless the session's row policies have values of the session.
+    package var policySlots: PolicySlots?
     /// Set if a generic plan may answer: the session's profile, whichever plan its shape has chosen.
-    var genericProfile: ExecutionProfile?
+    var genericProfile: GenericProfile?
     /// Set if a `PlanCheck` may follow. Other relations that are no datasets may change between two runs.
     package var isTable: (@Sendable (QueryFacts.Relation) -> Bool)?
 

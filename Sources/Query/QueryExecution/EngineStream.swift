@@ -19,6 +19,7 @@ package final class EngineStream: @unchecked Sendable {
     private var groupSize = 1
     var observed: ObservedRun?
     var check: PlanCheck?
+    package internal(set) var hasGenericPlan: Bool = false
 
     package init(
         _ result: consuming QueryResult?, isPlanHit: Bool, callsSession: Bool = false, on executor: Executor,

@@ -27,7 +27,7 @@ package enum ExecutionLimits {
     static let genericDeferredRunsMax: Int = 4
     /// Without a larger relation a statement's literals get no slots.
     static let genericRowsMin: Int = 20_000
-    /// The NULLs and booleans among a statement's parameters that choose its generic plan.
+    /// The NULLs, booleans and decimals among a statement's parameters that choose its generic plan.
     static let genericSwitchesMax: Int = 6
     /// Beside a longer run, a template saves too little planning to do without stored subqueries for it.
     static let templateRunNanosMax: Int = 15_000_000

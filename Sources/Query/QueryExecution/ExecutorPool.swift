@@ -26,13 +26,14 @@ package final class ExecutorPool: Sendable {
     private let binds: Counter
     let planBudget: SharedBudget = SharedBudget()
     private let state = Lock(State())
+    private let optimizerRuns: Counter
 
     /// `keptMax` executors, one for each thread, are never closed.
     package init(
         database: Database, executorsMax: Int, keptMax: Int, admission: AggregateAdmission, defersJoinIndexes: Bool,
-        binds: Counter
+        binds: Counter, optimizerRuns: Counter
     ) {
-        self.keptMax = keptMax
+        (self.keptMax, self.optimizerRuns) = (keptMax, optimizerRuns)
         (self.admission, self.defersJoinIndexes, self.binds) = (admission, defersJoinIndexes, binds)
         self.database = database
         self.executorsMax = executorsMax
@@ -134,6 +135,7 @@ package final class ExecutorPool: Sendable {
         executor.settle()
         executor.connection.deferJoinIndexes(defersJoinIndexes)
         binds.add(executor.connection.takeBinds())
+        optimizerRuns.add(executor.connection.takeOptimizerRuns())
         state.withLock { state in
             executor.usedAtSweep = state.sweeps
             state.idle.append(executor)

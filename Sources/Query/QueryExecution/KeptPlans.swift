@@ -59,6 +59,7 @@ struct KeptPlans {
             if !isBoundAgain, let known = plan, known.facts?.dependencies.hold != true {
                 (plan, miss) = (nil, known.facts?.dependencies.keepDefinitions == true ? .otherRows : .redefined)
             }
+            if plan?.prepared.wasBoundLate == true { (plan, miss) = (nil, .catalogChanged) }
             if generic?.plan?.facts?.dependencies.hold != true { generic?.plan = nil }
             if unsuitable?.dependencies?.hold == false { unsuitable = nil }
         }

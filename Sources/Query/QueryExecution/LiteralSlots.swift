@@ -2,6 +2,7 @@
 // constants, which the optimizer can use.
 internal import Base
 internal import Columnar
+internal import DuckDBKit
 internal import PostgresInput
 internal import SQLSyntax
 
@@ -20,6 +21,11 @@ struct LiteralSlots {
     /// Returns whether a further literal has differed.
     mutating func note(_ text: SlottedText) -> Bool { exchange(&varying, with: varied(by: text)) != varying }
 
+    /// Whether each slot means what its literal does in a statement of this dialect.
+    func keepMeaning(in text: SlottedText, _ dialect: SQLDialect?) -> Bool {
+        dialect == .postgres || varying.allSatisfy { !text.literals[$0].needsPostgres }
+    }
+
     private func varied(by text: SlottedText) -> [Int] {
         first.indices.filter { first[$0] != text.literals[$0] || varying.contains($0) }
     }
@@ -30,6 +36,15 @@ struct LiteralSlots {
         var values: QueryParameters = [:]
         for (offset, index) in varying.enumerated() {
             let (literal, number): (SlottedText.Literal, Int) = (text.literals[index], text.firstNumber + offset)
+            if literal.kind == .decimal {
+                guard let value = try? DecimalInput.value(String(decoding: literal.bytes, as: UTF8.self)),
+                    case .decimal(let digits, _, let scale) = value
+                else { return nil }
+                // The engine counts leading zeros too.
+                let width = UInt8(literal.bytes.count - 1)
+                values[number] = (.decimal(digits, width: width, scale: scale), .decimal(width: width, scale: scale))
+                continue
+            }
             guard let type = Self.types[literal.kind] ?? compared[number].flatMap(\.self),
                 let value = Self.value(literal.bytes, type, isInUTC: isInUTC),
                 literal.kind != .string || type != .integer && type != .bigInt
@@ -41,13 +56,13 @@ struct LiteralSlots {
 
     private static let types: [SlottedText.Literal.Kind: DataType] = [
         .integer: .integer, .bigint: .bigInt, .date: .date, .timestamp: .timestamp, .timestamptz: .timestampTZ,
-        .uuid: .uuid,
+        .uuid: .uuid, .interval: .varchar,
     ]
 
     private static func value(_ bytes: ArraySlice<UInt8>, _ type: DataType, isInUTC: Bool) -> Value? {
         let text = String(decoding: bytes, as: UTF8.self)
         switch type {
-        case .varchar: return .string(text)
+        case .varchar: return text.momentWord == nil ? .string(text) : nil
         case .integer, .bigInt: return Int64(text).map(Value.integer)
         case .uuid: guard bytes.count == 32 || bytes.count == 36 else { return nil }
         case .date, .timestamp, .timestampTZ: guard isISO(bytes, type, isInUTC: isInUTC) else { return nil }

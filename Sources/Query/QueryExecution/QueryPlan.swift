@@ -26,4 +26,6 @@ package protocol QueryPlan: AnyObject {
     /// that such a query reads, and 0 for any other.
     func bind(_ parameters: QueryParameters, tableRows: Int, on connection: Connection) throws(LeibrixError)
         -> QueryFacts?
+    /// After `bind`.
+    func execute() throws(LeibrixError) -> QueryResult
 }

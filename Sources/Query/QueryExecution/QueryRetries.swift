@@ -66,5 +66,5 @@ extension LeibrixError {
         .serializationFailure, "a relation changed after the statement was planned", hint: "Run the statement again.",
         sqlState: "40000")
 
-    fileprivate var isStalePlan: Bool { code == Self.stalePlan.code && sqlState == Self.stalePlan.sqlState }
+    var isStalePlan: Bool { code == Self.stalePlan.code && sqlState == Self.stalePlan.sqlState }
 }

@@ -43,6 +43,8 @@ final class SplitPlan: QueryPlan {
         return own
     }
 
+    func execute() throws(LeibrixError) -> QueryResult { try prepared.execute() }
+
     private func combine(_ parameters: QueryParameters, tableRows: Int, isDescription: Bool, on connection: Connection)
         throws(LeibrixError) -> QueryFacts
     {

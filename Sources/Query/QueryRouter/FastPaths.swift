@@ -8,6 +8,7 @@ package struct FastPaths: Sendable {
 
     /// Its name in the table of rewrites.
     package static let storedSubquery: String = "stored subquery"
+    package static let genericPlan: String = "generic plan"
 
     /// `planReason`: why the statement's shape is not accelerated at all.
     package init(_ rewrites: [QueryFacts.Rewrite], planReason: String? = nil, skipsStoredSubqueries: Bool = false) {

@@ -14,7 +14,8 @@ import Testing
         database = try Database(DatabaseConfiguration(threads: 2))
         pool = ExecutorPool(
             database: database, executorsMax: 4, keptMax: 1, admission: .declaration,
-            defersJoinIndexes: false, binds: MetricsRegistry().counter("binds", "Binds."))
+            defersJoinIndexes: false, binds: MetricsRegistry().counter("binds", "Binds."),
+            optimizerRuns: MetricsRegistry().counter("runs", "Runs."))
     }
 
     @Test func theReserveHasExecutorsWhenAllAreTakenAndLendsThemToNobody() throws {

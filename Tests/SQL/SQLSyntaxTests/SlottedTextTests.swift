@@ -13,6 +13,8 @@ import Testing
         ("a BETWEEN 1 AND 2 AND 3", "a BETWEEN $1 AND $2 AND 3"),
         ("a IN (1, 2) AND f(3, 4)", "a IN ( $1 , $2 ) AND f(3, 4)"),
         ("a = $2 AND b = 7", "a = $2 AND b = $3"),
+        ("a = 1.50 ORDER BY 1 LIMIT 5 OFFSET 2", "a = $1 ORDER BY 1 LIMIT $2 OFFSET $3"),
+        ("a > interval '1 day'", "a > CAST(CAST($1 AS VARCHAR) AS interval)"),
         ("f(date '2026-01-01')", "f( CAST($1 AS date) )"),
         ("f('2026-01-01'::timestamp, CAST('2026-01-01' AS uuid))", "f( $1 ::timestamp, CAST( $2 AS uuid))"),
     ])
@@ -20,18 +22,23 @@ import Testing
         #expect(try withAllSlots("SELECT 1 WHERE " + condition) == "SELECT 1 WHERE " + wanted)
     }
 
+    @Test(arguments: ["a = 1 + b", "a LIKE 'x'", "f('x')", "a = ANY (ARRAY[1])", "a = 1::int"])
+    func otherOperandsNeedPostgres(condition: String) throws {
+        #expect(try slotted("SELECT 1 WHERE " + condition)?.literals.map(\.needsPostgres) == [true])
+    }
+
     @Test(arguments: [
-        "a = 1 + b", "a = -1", "a = 1.5", "a = 'it''s'", "a = E'x'", "a LIKE 'x'", "a > interval '1 day'",
+        "a = -1", "a = 1e5", "a = 'it''s'", "a = E'x'", "a > interval '1' day", "a > '1'::interval hour",
         "a = '1'::int",
         "a = '2026-01-01'::timestamp(0)", "a = '{}'::uuid[]", "a = 'x'\n'y'", "a = $name AND b = 1",
-        "a ORDER BY 1 LIMIT 5",
+        "a GROUP BY 1, 2 ORDER BY (1), 2 DESC", "a::decimal(10, 2)",
     ])
     func otherLiteralsStay(condition: String) throws { #expect(try slotted("SELECT 1 WHERE " + condition) == nil) }
 
     @Test func theKeyTellsKindsApart() throws {
         func key(_ value: String) throws -> String { try #require(try slotted("SELECT 1 WHERE a = " + value)).key }
         #expect(try key("1") == key("2147483647"))
-        #expect(try Set(["1", "2147483648", "'1'", "date '1'", "uuid '1'"].map(key)).count == 5)
+        #expect(try Set(["1", "2147483648", "'1'", "date '1'", "uuid '1'", "1.5", "1.50"].map(key)).count == 7)
         let zoned = try slotted("SELECT CAST('2026-01-01' AS timestamp with time zone)")
         #expect(zoned?.literals.map(\.kind) == [.timestamptz])
     }

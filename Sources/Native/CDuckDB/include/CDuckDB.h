@@ -9,6 +9,7 @@
 #include "lbx_acceleration.h"
 #include "lbx_adbc.h"
 #include "lbx_dialect.h"
+#include "lbx_generic.h"
 #include "lbx_indexes.h"
 #include "lbx_invariant.h"
 #include "lbx_kept.h"

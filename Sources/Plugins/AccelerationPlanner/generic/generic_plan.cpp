@@ -1,17 +1,22 @@
-// The plan of a small statement for all values of its parameters and of the clock (ADR 0052). It has none of our
-// rewrites but key sets. Its conditions stay above the scans, which take their keys from them as they start.
+// The plan of a small statement for all values of its parameters, of the clock and of its policies (ADR 0052). Of our
+// rewrites it has only key sets and bounds across casts. Its conditions stay above the scans, which take their keys
+// from them as they start.
+#include "generic_plan.hpp"
 #include "../narrow/key_sets.hpp"
 #include "../pipeline/rewrites.hpp"
 #include "Plugins/AccelerationRuntime/reruns/own_tasks.hpp"
+#include "Plugins/AccelerationRuntime/small_results/direct_run.hpp"
 #include "Plugins/AccelerationRuntime/small_results/small_results.hpp"
 #include "Plugins/DuckDBScan/scan_keys.hpp"
 #include "Plugins/DuckDBPostgres/dialect.hpp"
 #include "Plugins/DuckDBPostgres/optimizer/optimizer.hpp"
+#include "lbx_generic.h"
 #include "slots.hpp"
 
 #include "duckdb/execution/physical_plan_generator.hpp"
 #include "duckdb/main/capi/capi_internal.hpp"
 #include "duckdb/main/client_config.hpp"
+#include "duckdb/main/materialized_query_result.hpp"
 #include "duckdb/main/prepared_statement_data.hpp"
 #include "duckdb/planner/operator/logical_cteref.hpp"
 #include "duckdb/planner/planner.hpp"
@@ -31,6 +36,16 @@ struct GenericStatement final : SelectStatement {
 	Slots slots;
 	// See RowAllowance::Renew.
 	idx_t extra_rows = 0;
+	// Null if the plan needs DuckDB's executor.
+	unique_ptr<small::DirectStep> direct;
+};
+
+struct OptimizerRuns final : ClientContextState {
+	static std::atomic<uint64_t> &Of(ClientContext &context) {
+		return context.registered_state->GetOrCreate<OptimizerRuns>("lbx_optimizer_runs")->count;
+	}
+
+	std::atomic<uint64_t> count{0};
 };
 
 struct WithoutRewrites {
@@ -39,6 +54,7 @@ struct WithoutRewrites {
 	~WithoutRewrites() {
 		state.admit = admit;
 		SkipOptimizerRules(context, {});
+		ShareTasksWithWorkers(context);
 	}
 
 	ClientContext &context;
@@ -97,7 +113,7 @@ bool IsUnsuitable(LogicalOperator &op) {
 	       std::any_of(ids.begin(), ids.end(), [](auto &column) { return column.IsRowIdColumn(); });
 }
 
-// Whether there are large scans, and each has a selective key or gets keys from a join.
+// Whether there are large scans, and each has selective conditions or gets keys from a join.
 bool ReadsFewRows(LogicalOperator &plan, const KeySetReach &reach) {
 	auto is_large = [](LogicalOperator &op) {
 		return ScanOf(op) && ScanOf(op)->Known()->RowCount() > UNKEYED_ROWS_MAX;
@@ -107,7 +123,8 @@ bool ReadsFewRows(LogicalOperator &plan, const KeySetReach &reach) {
 			return false;
 		}
 		auto scan = reach.scans.find(op.Cast<LogicalGet>().table_index);
-		return scan == reach.scans.end() || !scan->second.has_join_keys || scan->second.rows > JOINED_ROWS_MAX;
+		return scan == reach.scans.end() ||
+		       scan->second.rows > (scan->second.has_join_keys ? JOINED_ROWS_MAX : KEYED_ROWS_MAX);
 	};
 	return AnyOperator(plan, is_large) && !AnyOperator(plan, gives_many);
 }
@@ -143,92 +160,191 @@ LogicalPlan Optimize(Binder &binder, LogicalPlan plan) {
 	return plan;
 }
 
-bool PlanGeneric(ClientContext &context, FactsState &state, PreparedStatementWrapper &wrapper) {
+vector<string> TextsOf(lbx_policy_values values) {
+	vector<string> texts;
+	for (auto next = values.texts; texts.size() < values.count; next += texts.back().size() + 1) {
+		texts.emplace_back(next);
+	}
+	return texts;
+}
+
+// Why a bound plan cannot be generic, or null.
+const char *ObstacleOf(Planner &planner) {
+	if (!planner.plan || !planner.properties.bound_all_parameters) {
+		return "it cannot be bound without its values";
+	} else if (AnyOperator(*planner.plan, IsUnsuitable)) {
+		return "it reads shards, evicted epochs, row ids or a system table, or has computed keys in grouping sets";
+	} else if (Slots::ShowsParameterName(*planner.plan)) {
+		return "a value of it would show the name of a slot";
+	} else if (Slots::ComparesPolicyValueWithOtherType(*planner.plan)) {
+		return "a policy compares a setting with a column that is no plain text, integer or uuid";
+	}
+	return nullptr;
+}
+
+// Returns why there is no such plan, or null.
+const char *PlanGeneric(ClientContext &context, FactsState &state, PreparedStatementWrapper &wrapper,
+                        const vector<string> &policy_values) {
+	constexpr const char *READS_STATE = "it depends on other state than the transaction's time";
 	auto &old = *wrapper.statement->data;
 	auto statement = make_uniq<GenericStatement>();
+	auto &slots = statement->slots;
 	auto typed = old.unbound_statement->Copy();
 	statement->node = QueryOf(*typed)->Copy();
 	std::tie(statement->query, statement->named_param_map) = std::tie(typed->query, typed->named_param_map);
-	statement->slots.TypeParameters(*QueryOf(*typed), wrapper.values);
+	slots.TypeParameters(*QueryOf(*typed), wrapper.values);
 
+	// 1. Bind and optimize, with empty slots.
 	DialectState::Binding binding(*DialectState::Of(context), old.unbound_statement.get());
 	WithoutRewrites without_rewrites(context, state);
-	auto clock = statement->slots.ReplaceClock(context, *QueryOf(*typed), typed->query);
+	std::optional<Slots::Planning> planning(std::in_place, slots);
 	auto clock_reads = ClockReadsOfThread();
 	Planner planner(context);
 	planner.CreatePlan(std::move(typed));
-	if (!planner.plan || !planner.properties.bound_all_parameters || AnyOperator(*planner.plan, IsUnsuitable) ||
-	    AnyOperator(*planner.plan, Slots::ShadowsClock) || Slots::ShowsParameterName(*planner.plan) ||
-	    state.facts->depends_on) {
-		return false;
+	if (auto obstacle = ObstacleOf(planner); obstacle || state.facts->depends_on) {
+		return obstacle ? obstacle : READS_STATE;
 	}
-	statement->slots.TakeRepeats(planner.value_map);
+	slots.TakeTexts(planner.value_map);
 	auto plan = Optimize(*planner.binder, std::move(planner.plan));
+	planning.reset();
+	// A call that has run by now has left its value in the plan.
+	if (clock_reads != ClockReadsOfThread() || state.state_read || state.facts->depends_on) {
+		return READS_STATE;
+	} else if (!slots.Fit(wrapper.values)) {
+		return "a text parameter is used as a value of another type";
+	}
+
+	// 2. Estimate with this run's values. A slot is not foldable, so nothing else reads them.
+	slots.Fill(context, wrapper.values, policy_values);
 	auto reach = AddKeySets(context, state.options, plan).first;
-	if (!ReadsFewRows(*plan, reach) || state.facts->depends_on) {
-		return false;
+	if (!ReadsFewRows(*plan, reach)) {
+		return "it is expected to read many rows";
 	}
 	statement->extra_rows = ExtraRows(reach);
+
+	// 3. Choose operators for one thread.
 	small::UseEverywhere(*planner.binder, plan);
+	KeepTasksOnOwnThread(context);
 	auto data = make_shared_ptr<PreparedStatementData>(old.statement_type);
 	data->physical_plan = PhysicalPlanGenerator(context).Plan(std::move(plan));
-	// A call that has run by now has left its value in the plan.
-	if (clock_reads != ClockReadsOfThread() || state.state_read ||
-	    !statement->slots.Fit(planner.value_map, wrapper.values)) {
-		return false;
-	}
+	statement->direct = small::PlanDirectRun(data->physical_plan->Root());
 	std::tie(data->names, data->types, data->properties) = std::tie(planner.names, planner.types, planner.properties);
 	data->value_map = std::move(planner.value_map);
 	data->properties.parameter_count = old.properties.parameter_count;
 	data->properties.always_require_rebind = false;
-	data->unbound_statement = std::move(statement);
-	wrapper.statement->data = std::move(data);
 	state.facts->rewrites.push_back({GENERIC_PLAN});
 	if (reach.joins > 0) {
 		state.facts->rewrites.push_back({KEY_SETS});
 	}
-	state.facts->depends_on = clock;
+	state.facts->depends_on = slots.ClockState();
 	state.facts->is_rewritten = true;
-	return true;
+	data->unbound_statement = std::move(statement);
+	wrapper.statement->data = std::move(data);
+	return nullptr;
+}
+
+// Inside a transaction. Returns the rows of a direct run, or null if DuckDB's executor is to run the plan now.
+unique_ptr<QueryResult> BeginRun(PreparedStatementWrapper &wrapper, const lbx_dependencies *dependencies,
+                                 const vector<string> &policy_values) {
+	auto &context = *wrapper.statement->context;
+	auto &data = *wrapper.statement->data;
+	auto &generic = static_cast<GenericStatement &>(*data.unbound_statement);
+	// The plan took nothing from statistics. A scan fails by itself if its table has outgrown them.
+	KeepPlan(context, data, dependencies);
+	if (data.RequireRebind(context, &wrapper.values)) {
+		throw BinderException("lbx:replan a relation was replaced after the generic plan was made");
+	}
+	DialectState::Binding binding(*DialectState::Of(context), &generic);
+	generic.slots.Fill(context, wrapper.values, policy_values);
+	RowAllowance::Of(context)->Renew(generic.extra_rows);
+	if (generic.direct) {
+		return small::RunDirectly(context, *generic.direct, data);
+	}
+	KeepTasksOnOwnThread(context);
+	IdleMetrics::Keep(context, true);
+	return nullptr;
+}
+
+// DuckDB looks at a LIMIT only when a row arrives, and a plan for the value refuses a negative one at once.
+void GuardLimit(Slots &slots, BoundLimitNode &limit) {
+	if (limit.Type() != LimitNodeType::EXPRESSION_VALUE || !Slots::IsComputedFromSlots(*limit.GetExpression())) {
+		return;
+	}
+	auto type = limit.GetExpression()->return_type;
+	limit.GetExpression() = slots.Derive(std::move(limit.GetExpression()), type, [](auto &, const Value &count) {
+		if (count.IsNull() || count.GetValue<int64_t>() < 0 || count.GetValue<int64_t>() > INT32_MAX) {
+			throw InvalidInputException("the LIMIT or OFFSET does not suit a generic plan");
+		}
+		return count;
+	});
 }
 
 } // namespace
+
+void BeginOptimizerRun(RuleContext &context) {
+	OptimizerRuns::Of(context.context)++;
+	auto slots = Slots::BeingPlanned();
+	if (!slots) {
+		return;
+	}
+	if (context.state.IsEnabled(BOUND_ACROSS_CAST)) {
+		context.running = BOUND_ACROSS_CAST;
+		LocalizeZonedBounds(context);
+	}
+	EachOperator(*context.root, [&](LogicalOperator &op) {
+		if (op.type == LogicalOperatorType::LOGICAL_LIMIT) {
+			GuardLimit(*slots, op.Cast<LogicalLimit>().limit_val);
+			GuardLimit(*slots, op.Cast<LogicalLimit>().offset_val);
+		}
+	});
+	EachExpression(*context.root, [&](Bound &expression) { slots->Fold(expression); });
+}
 
 } // namespace lbx
 
 using namespace lbx;
 
-bool lbx_generic_plan(duckdb_prepared_statement statement) {
+const char *lbx_generic_make(duckdb_prepared_statement statement, lbx_policy_values policy_values) {
 	auto &wrapper = *reinterpret_cast<PreparedStatementWrapper *>(statement);
 	auto &context = *wrapper.statement->context;
 	auto state = FactsState::Of(context);
-	return state && state->admit && state->IsEnabled(GENERIC_PLAN) && state->IsEnabled(KEY_SETS) &&
-	       !ConnectionState::Of(context)->drafts &&
-	       wrapper.statement->data->statement_type == StatementType::SELECT_STATEMENT &&
-	       TryInNewTransaction(context, [&] { return PlanGeneric(context, *state, wrapper); });
+	if (!state || !state->admit || !state->IsEnabled(GENERIC_PLAN) || !state->IsEnabled(KEY_SETS)) {
+		return "generic plans or key sets are turned off";
+	} else if (ConnectionState::Of(context)->drafts ||
+	           wrapper.statement->data->statement_type != StatementType::SELECT_STATEMENT) {
+		return "it is no query, or its transaction has changed functions or types";
+	}
+	const char *obstacle = nullptr;
+	bool has_ended = TryInNewTransaction(
+		context, [&] { return obstacle = PlanGeneric(context, *state, wrapper, TextsOf(policy_values)), true; });
+	return has_ended ? obstacle : "it cannot be planned without its values";
 }
 
-lbx_generic_fit lbx_generic_begin(duckdb_prepared_statement statement, const lbx_dependencies *kept) {
+bool lbx_generic_fits(duckdb_prepared_statement statement) {
 	auto &wrapper = *reinterpret_cast<PreparedStatementWrapper *>(statement);
-	auto &context = *wrapper.statement->context;
-	auto &data = *wrapper.statement->data;
-	auto &generic = static_cast<GenericStatement &>(*data.unbound_statement);
-	auto &slots = generic.slots;
-	if (!slots.Fit(data.value_map, wrapper.values)) {
-		return LBX_GENERIC_OTHER_VALUES;
-	}
-	bool holds = TryInNewTransaction(context, [&] {
-		KeepPlan(context, data, kept);
-		if (data.RequireRebind(context, &wrapper.values)) {
-			return false;
+	return static_cast<GenericStatement &>(*wrapper.statement->data->unbound_statement).slots.Fit(wrapper.values);
+}
+
+duckdb_state lbx_generic_execute(duckdb_prepared_statement statement, const lbx_dependencies *dependencies,
+                                 lbx_policy_values policy_values, lbx_idle idle, duckdb_result *result) {
+	auto &wrapper = *reinterpret_cast<PreparedStatementWrapper *>(statement);
+	unique_ptr<QueryResult> rows;
+	bool has_ended = TryInNewTransaction(*wrapper.statement->context, [&] {
+		try {
+			rows = BeginRun(wrapper, dependencies, TextsOf(policy_values));
+		} catch (const std::exception &error) {
+			rows = make_uniq<MaterializedQueryResult>(ErrorData(error));
 		}
-		slots.Fill(context, wrapper.values);
-		RowAllowance::Of(context)->Renew(generic.extra_rows);
-		KeepTasksOnOwnThread(context);
-		IdleMetrics::Keep(context, true);
 		return true;
 	});
-	return holds ? LBX_GENERIC_READY : LBX_GENERIC_OUTDATED;
+	if (!has_ended) {
+		rows = make_uniq<MaterializedQueryResult>(ErrorData("the generic plan has no transaction"));
+	}
+	return rows ? DuckDBTranslateResult(std::move(rows), result) : lbx_prepared_execute(statement, true, idle, result);
+}
+
+uint64_t lbx_connection_take_optimizer_runs(duckdb_connection connection) {
+	return OptimizerRuns::Of(ContextOf(connection)).exchange(0);
 }
 
 void lbx_generic_lift_row_limit(duckdb_connection connection) {

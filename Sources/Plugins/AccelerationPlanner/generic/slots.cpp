@@ -1,7 +1,9 @@
 #include "slots.hpp"
 
+#include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/parser/expression/bound_expression.hpp"
 #include "duckdb/parser/expression/list.hpp"
+#include "duckdb/parser/parsed_data/create_scalar_function_info.hpp"
 #include "duckdb/parser/parsed_expression_iterator.hpp"
 #include "duckdb/parser/query_node/select_node.hpp"
 #include "duckdb/parser/tableref/emptytableref.hpp"
@@ -18,6 +20,14 @@ using ParameterVisitor = std::function<void(Parsed &, const string &name)>;
 
 // In the name of a text's further use, after that of its parameter.
 constexpr char REPEAT_MARK = '#';
+// In the name of a policy's slot, before its number.
+constexpr const char *POLICY_SLOT = "policy value ";
+
+// These have no arguments. The last keeps the time of its binding, and the others ask the running transaction.
+constexpr const char *CLOCK_FUNCTIONS[] = {"now",   "get_current_timestamp", "transaction_timestamp", "current_date",
+                                           "today", "current_localtimestamp"};
+
+thread_local Slots *being_planned = nullptr;
 
 // DuckDB would not cast a bare parameter, but change its type. So the slot is the only operand of a COALESCE.
 Bound SlotExpression(const string &name, shared_ptr<BoundParameterData> data, optional_idx position) {
@@ -74,35 +84,76 @@ void EachParameter(Parsed &expression, const ParameterVisitor &visit) {
 	});
 }
 
-bool IsClockKeyword(const string &name) {
-	static const case_insensitive_set_t words{"current_date", "current_timestamp", "localtimestamp"};
-	return words.count(name);
-}
-
-// DuckDB parses the keywords as columns, whether or not they are quoted.
-bool NamesClock(const ParsedExpression &part, const string &sql) {
-	static const case_insensitive_set_t calls{"now", "transaction_timestamp", "current_date"};
-	if (part.GetExpressionClass() == ExpressionClass::FUNCTION) {
-		auto &call = part.Cast<FunctionExpression>();
-		return call.children.empty() && calls.count(call.function_name);
-	} else if (part.GetExpressionClass() != ExpressionClass::COLUMN_REF) {
-		return false;
-	}
-	auto &names = part.Cast<ColumnRefExpression>().column_names;
-	return names.size() == 1 && IsClockKeyword(names[0]) &&
-	       !StringUtil::Contains(StringUtil::Lower(sql), '"' + StringUtil::Lower(names[0]) + '"');
-}
-
-Bound BindClock(ClientContext &context, const ParsedExpression &call) {
-	auto copy = call.Copy();
+Bound BindClock(ClientContext &context, const string &function) {
+	struct Restore {
+		Slots *const slots = std::exchange(being_planned, nullptr);
+		~Restore() { being_planned = slots; }
+	} restore;
+	Parsed call = make_uniq<FunctionExpression>(SYSTEM_CATALOG, DEFAULT_SCHEMA, function, vector<Parsed>());
 	auto binder = Binder::CreateBinder(context);
-	return ConstantBinder(*binder, context, "a slot").Bind(copy);
+	return ConstantBinder(*binder, context, "a slot").Bind(call);
 }
 
-// These ask the running transaction for its time, whereas localtimestamp keeps that of its binding.
-bool ReadsClockAsItRuns(const Expression &call) {
-	static const unordered_set<string> names{"now", "transaction_timestamp", "get_current_timestamp", "current_date"};
-	return names.count(FunctionName(call)) && call.Cast<BoundFunctionExpression>().children.empty();
+// DuckDB does not tell this callback which function it binds.
+template <idx_t INDEX>
+Bound BindClockSlot(FunctionBindExpressionInput &input) {
+	return being_planned ? being_planned->ClockSlot(input.context, CLOCK_FUNCTIONS[INDEX]) : nullptr;
+}
+
+template <idx_t... INDEXES>
+void InstallClockSlots(ClientContext &context, std::index_sequence<INDEXES...>) {
+	for (auto [name, callback] : {std::pair(CLOCK_FUNCTIONS[INDEXES], &BindClockSlot<INDEXES>)...}) {
+		const string function_name = name;
+		EntryLookupInfo lookup(CatalogType::SCALAR_FUNCTION_ENTRY, function_name);
+		auto entry = Catalog::GetEntry(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, lookup, OnEntryNotFound::RETURN_NULL);
+		if (entry && entry->type == CatalogType::SCALAR_FUNCTION_ENTRY) {
+			for (auto &function : entry->Cast<ScalarFunctionCatalogEntry>().functions.functions) {
+				function.SetBindExpressionCallback(callback);
+			}
+		}
+	}
+}
+
+Bound BindPolicySlot(FunctionBindExpressionInput &input) {
+	if (!being_planned) {
+		throw BinderException("lbx_policy_value has no value outside of a generic plan");
+	}
+	return being_planned->PolicySlot(
+		ExpressionExecutor::EvaluateScalar(input.context, *input.children[0]).GetValue<uint32_t>());
+}
+
+bool IsPolicySlot(const Expression &part) {
+	return part.GetExpressionClass() == ExpressionClass::BOUND_PARAMETER &&
+	       StringUtil::StartsWith(part.Cast<BoundParameterExpression>().identifier, POLICY_SLOT);
+}
+
+// A literal and a text mean the same beside these: the text is cast to a number or a uuid, as the literal is.
+bool TakesTextAsLiteral(const LogicalType &type) {
+	return !type.HasAlias() && (type.id() == LogicalTypeId::VARCHAR || type.id() == LogicalTypeId::UUID ||
+	                            type.id() == LogicalTypeId::BOOLEAN || type.IsIntegral());
+}
+
+// The innermost conditions that have a policy's slot must read no column of another type.
+bool MeetsOtherType(const Expression &expression) {
+	auto has_slot = [](const Expression &part) { return AnyPart(part, IsPolicySlot); };
+	auto is_inner_condition = [&](const Expression &part) {
+		return &part != &expression && part.return_type == LogicalType::BOOLEAN && has_slot(part);
+	};
+	if (!AnyPart(expression, is_inner_condition)) {
+		return has_slot(expression) && AnyPart(expression, [](const Expression &part) {
+				   return ColumnOf(part) && !TakesTextAsLiteral(part.return_type);
+			   });
+	}
+	bool meets = false;
+	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &part) { meets |= MeetsOtherType(part); });
+	return meets;
+}
+
+bool IsWrappedSlot(const Expression &expression) {
+	return expression.GetExpressionType() == ExpressionType::OPERATOR_COALESCE &&
+	       expression.Cast<BoundOperatorExpression>().children.size() == 1 &&
+	       expression.Cast<BoundOperatorExpression>().children[0]->GetExpressionClass() ==
+	           ExpressionClass::BOUND_PARAMETER;
 }
 
 void Replace(Parsed &place, Parsed replacement) {
@@ -159,25 +210,24 @@ void DeferSeries(TableRef &ref) {
 
 } // namespace
 
+Slots::Planning::Planning(Slots &slots) {
+	being_planned = &slots;
+}
+
+Slots::Planning::~Planning() {
+	being_planned = nullptr;
+}
+
+Slots *Slots::BeingPlanned() {
+	return being_planned;
+}
+
 void Slots::TypeParameters(QueryNode &query, const ParameterValues &values) {
-	ParameterVisitor fix = [&](Parsed &place, const string &name) {
-		Replace(place, make_uniq<ConstantExpression>(constants[name] = values.at(name).GetValue()));
-	};
-	// Only a known LIMIT spares the sort.
-	for (auto &modifier : query.modifiers) {
-		if (modifier->type == ResultModifierType::LIMIT_MODIFIER) {
-			for (auto bound : {&modifier->Cast<LimitModifier>().limit, &modifier->Cast<LimitModifier>().offset}) {
-				if (*bound) {
-					EachParameter(*bound, fix);
-				}
-			}
-		}
-	}
 	std::map<string, idx_t> uses;
 	ParameterVisitor type = [&](Parsed &place, const string &name) {
 		auto &value = values.at(name).GetValue();
 		if (value.IsNull() || value.type() == LogicalType::BOOLEAN) {
-			fix(place, name);
+			Replace(place, make_uniq<ConstantExpression>(constants[name] = value));
 		} else if (value.type().id() == LogicalTypeId::VARCHAR) {
 			// Fit checks it even if a settled test for NULL was its only use.
 			typed.emplace(name, EmptySlot(value.type()));
@@ -200,37 +250,94 @@ void Slots::TypeParameters(QueryNode &query, const ParameterValues &values) {
 		DeferSeries);
 }
 
-lbx_state Slots::ReplaceClock(ClientContext &context, QueryNode &query, const string &sql) {
-	lbx_state read = 0;
-	auto replace = [&](Parsed &part) {
-		auto call = NamesClock(*part, sql) ? BindClock(context, *part) : nullptr;
-		if (call && call->IsFoldable() && !call->IsConsistent()) {
-			auto slot = EmptySlot(call->return_type);
-			read |= call->return_type.id() == LogicalTypeId::DATE ? LBX_STATE_MINUTE : LBX_STATE_CLOCK;
-			clocks.push_back({part->Copy(), ReadsClockAsItRuns(*call) ? std::move(call) : nullptr, slot});
-			Replace(part, make_uniq<ParsedSlot>(part->ToString(), slot, part->GetQueryLocation()));
-		}
-	};
-	ParsedExpressionIterator::EnumerateQueryNodeChildren(query, [&](Parsed &own) { EachPart(own, replace); });
-	return read;
+Bound Slots::ClockSlot(ClientContext &context, const string &function) {
+	auto &[call, slot] = clocks[function];
+	if (!slot) {
+		call = BindClock(context, function);
+		slot = EmptySlot(call->return_type);
+		call = function == "current_localtimestamp" ? nullptr : std::move(call);
+	}
+	return SlotExpression(function + "()", slot, {});
 }
 
-void Slots::TakeRepeats(bound_parameter_map_t &parameters) {
+Bound Slots::PolicySlot(idx_t index) {
+	auto &slot = policy_slots.emplace(index, EmptySlot(LogicalType::VARCHAR)).first->second;
+	return SlotExpression(POLICY_SLOT + std::to_string(index), slot, {});
+}
+
+lbx_state Slots::ClockState() const {
+	lbx_state state = 0;
+	for (auto &[function, clock] : clocks) {
+		state |= clock.slot->return_type.id() == LogicalTypeId::DATE ? LBX_STATE_MINUTE : LBX_STATE_CLOCK;
+	}
+	return state;
+}
+
+void Slots::TakeTexts(bound_parameter_map_t &parameters) {
 	for (auto &[name, data] : std::exchange(parameters, {})) {
-		if (auto mark = name.find(REPEAT_MARK); mark != string::npos) {
-			repeats.emplace_back(name.substr(0, mark), data);
-		} else {
+		auto mark = name.find(REPEAT_MARK);
+		texts.emplace_back(name.substr(0, mark), data);
+		if (mark == string::npos) {
 			parameters[name] = data;
 		}
 	}
 }
 
-bool Slots::ShadowsClock(LogicalOperator &op) {
-	auto names = op.type == LogicalOperatorType::LOGICAL_GET ? op.Cast<LogicalGet>().names : vector<string>();
-	for (auto &expression : op.expressions) {
-		names.push_back(expression->GetAlias());
+bool Slots::ComparesPolicyValueWithOtherType(LogicalOperator &plan) {
+	bool compares = false;
+	EachOperator(plan, [&](LogicalOperator &op) {
+		// A join holds the two sides of its conditions apart.
+		for (auto &condition : ConditionsOf(op)) {
+			compares |= MeetsOtherType(*condition);
+		}
+	});
+	EachExpression(plan, [&](Bound &expression) { compares |= MeetsOtherType(*expression); });
+	return compares;
+}
+
+bool Slots::IsComputedFromSlots(const Expression &expression) {
+	auto differs_by_row = [](const Expression &part) {
+		switch (part.GetExpressionClass()) {
+		case ExpressionClass::BOUND_FUNCTION:
+			return part.IsVolatile();
+		case ExpressionClass::BOUND_PARAMETER:
+		case ExpressionClass::BOUND_CONSTANT:
+		case ExpressionClass::BOUND_CAST:
+		case ExpressionClass::BOUND_OPERATOR:
+		case ExpressionClass::BOUND_COMPARISON:
+		case ExpressionClass::BOUND_BETWEEN:
+		case ExpressionClass::BOUND_CONJUNCTION:
+		case ExpressionClass::BOUND_CASE:
+			return false;
+		default:
+			return true;
+		}
+	};
+	return expression.HasParameter() && !AnyPart(expression, differs_by_row);
+}
+
+void Slots::Fold(Bound &expression) {
+	if (IsWrappedSlot(*expression) || expression->GetExpressionClass() == ExpressionClass::BOUND_PARAMETER) {
+		return;
+	} else if (!IsComputedFromSlots(*expression)) {
+		return ExpressionIterator::EnumerateChildren(*expression, [&](Bound &part) { Fold(part); });
 	}
-	return std::any_of(names.begin(), names.end(), IsClockKeyword);
+	auto type = expression->return_type;
+	expression = Derive(std::move(expression), type);
+}
+
+Bound Slots::Derive(Bound input, const LogicalType &type, Conversion convert) {
+	auto alias = input->GetAlias();
+	Unwrap(input);
+	// Equal expressions stay equal, as the keys of a GROUP BY and their uses must.
+	auto is_same = [&](const Derived &known) { return !convert && !known.convert && known.input->Equals(*input); };
+	idx_t index = std::find_if(derived.begin(), derived.end(), is_same) - derived.begin();
+	if (index == derived.size()) {
+		derived.push_back({std::move(input), std::move(convert), EmptySlot(type)});
+	}
+	auto slot = SlotExpression("computed " + std::to_string(index), derived[index].slot, {});
+	slot->SetAlias(std::move(alias));
+	return slot;
 }
 
 bool Slots::ShowsParameterName(LogicalOperator &plan) {
@@ -257,7 +364,7 @@ void Slots::Unwrap(Bound &expression) {
 	}
 }
 
-bool Slots::Fit(const bound_parameter_map_t &parameters, const ParameterValues &values) const {
+bool Slots::Fit(const ParameterValues &values) const {
 	auto is_same = [&](auto &constant) {
 		auto &value = values.at(constant.first).GetValue();
 		return value.type() == constant.second.type() && Value::NotDistinctFrom(value, constant.second);
@@ -266,24 +373,44 @@ bool Slots::Fit(const bound_parameter_map_t &parameters, const ParameterValues &
 		auto &value = values.at(slot.first).GetValue();
 		return !value.IsNull() && value.type() == slot.second->return_type;
 	};
-	auto kept_type = [](auto &clock) { return clock.slot->GetValue().type() == clock.slot->return_type; };
 	return std::all_of(constants.begin(), constants.end(), is_same) &&
-	       std::all_of(parameters.begin(), parameters.end(), has_type) &&
-	       std::all_of(repeats.begin(), repeats.end(), has_type) && std::all_of(typed.begin(), typed.end(), has_type) &&
-	       std::all_of(clocks.begin(), clocks.end(), kept_type);
+	       std::all_of(texts.begin(), texts.end(), has_type) && std::all_of(typed.begin(), typed.end(), has_type);
 }
 
-void Slots::Fill(ClientContext &context, const ParameterValues &values) const {
+void Slots::Fill(ClientContext &context, const ParameterValues &values, const vector<string> &policy_values) const {
+	auto set = [](BoundParameterData &slot, Value value) {
+		// The binder changes a slot's type in the place of a cast, unless the slot is wrapped.
+		if (value.type() != slot.return_type) {
+			throw InvalidInputException("a slot of the generic plan has another type than its value");
+		}
+		slot.SetValue(std::move(value));
+	};
 	for (auto &[name, slot] : typed) {
-		slot->SetValue(values.at(name).GetValue());
+		set(*slot, values.at(name).GetValue());
 	}
-	for (auto &[name, slot] : repeats) {
-		slot->SetValue(values.at(name).GetValue());
+	for (auto &[name, slot] : texts) {
+		set(*slot, values.at(name).GetValue());
 	}
-	for (auto &[call, bound, slot] : clocks) {
-		auto fresh = bound ? nullptr : BindClock(context, *call);
-		slot->SetValue(ExpressionExecutor::EvaluateScalar(context, bound ? *bound : *fresh));
+	for (auto &[index, slot] : policy_slots) {
+		set(*slot, Value(policy_values.at(index)));
 	}
+	for (auto &[function, clock] : clocks) {
+		auto fresh = clock.call ? nullptr : BindClock(context, function);
+		set(*clock.slot, ExpressionExecutor::EvaluateScalar(context, clock.call ? *clock.call : *fresh));
+	}
+	for (auto &[input, convert, slot] : derived) {
+		auto value = ExpressionExecutor::EvaluateScalar(context, *input, true);
+		set(*slot, convert ? convert(context, value) : std::move(value));
+	}
+}
+
+void InstallSlotFunctions(ClientContext &context) {
+	InstallClockSlots(context, std::make_index_sequence<std::size(CLOCK_FUNCTIONS)>());
+	ScalarFunction policy_value("lbx_policy_value", {LogicalType::INTEGER}, LogicalType::VARCHAR, nullptr);
+	policy_value.SetBindExpressionCallback(BindPolicySlot);
+	CreateScalarFunctionInfo info(std::move(policy_value));
+	info.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
+	Catalog::GetSystemCatalog(context).CreateFunction(context, info);
 }
 
 } // namespace lbx

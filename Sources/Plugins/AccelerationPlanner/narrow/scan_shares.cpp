@@ -1,6 +1,8 @@
 // The estimates only choose which side of a join runs first. How a set is used is decided by its real size.
 #include "scan_shares.hpp"
 
+#include "Plugins/DuckDBScan/scan_keys.hpp"
+
 #include "duckdb/planner/filter/conjunction_filter.hpp"
 #include "duckdb/planner/filter/constant_filter.hpp"
 #include "duckdb/planner/filter/in_filter.hpp"
@@ -135,10 +137,11 @@ ScanShares::Shares ScanShares::Of(const vector<const Restriction *> &restriction
 				AddBound(ColumnOf(first), first.comparison, nullptr, product);
 			}
 		} else if (!first.IsEquality()) {
-			// Before the optimizer a literal is still a cast.
+			// Before the optimizer a literal is still a cast. The slots of a generic plan have its first run's values.
 			Value bound;
 			auto &values = first.keys->values;
-			bool is_known = values.size() == 1 && values[0]->IsFoldable() && values[0]->IsConsistent() &&
+			bool is_known = values.size() == 1 && (values[0]->IsFoldable() || IsGeneric(*ScanOf(get))) &&
+			                values[0]->IsConsistent() &&
 			                ExpressionExecutor::TryEvaluateScalar(context, *values[0], bound);
 			AddBound(ColumnOf(first), first.comparison, is_known ? &bound : nullptr, product);
 		} else {

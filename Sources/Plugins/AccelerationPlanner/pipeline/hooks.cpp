@@ -3,6 +3,8 @@
 #include "Plugins/AccelerationRuntime/operators/operators.hpp"
 #include "Plugins/AccelerationRuntime/reruns/reruns.hpp"
 #include "Plugins/AccelerationRuntime/stages/parts.hpp"
+#include "../generic/generic_plan.hpp"
+#include "../generic/slots.hpp"
 #include "../stored/patch.hpp"
 #include "Plugins/DuckDBPostgres/dialect.hpp"
 #include "Plugins/DuckDBPostgres/optimizer/optimizer.hpp"
@@ -126,11 +128,12 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, LogicalPlan &plan) {
 	if (RunsCostlyChecks() && facts.extracted && state->extraction->patch) {
 		state->extraction->patch->certainty = CertaintyOf(*plan);
 	}
+	RuleContext context(input.optimizer.binder, *state, plan);
+	context.optimizer = &input.optimizer;
+	BeginOptimizerRun(context);
 	if (!MayRewrite(*state, *plan) || facts.extracted) {
 		return;
 	}
-	RuleContext context(input.optimizer.binder, *state, plan);
-	context.optimizer = &input.optimizer;
 	Trace(context, "the dialect's passes");
 	RunPhase(context, Phase::TRANSLATED);
 	if (facts.reads_datasets || facts.aggregates_tables) {
@@ -195,6 +198,7 @@ using namespace lbx;
 char *lbx_facts_install(duckdb_connection connection) {
 	return InTransaction(connection, [](ClientContext &context, Catalog &) {
 		MarkClockFunctions(context);
+		InstallSlotFunctions(context);
 		PlannerExtension planner;
 		planner.post_bind_function = AfterBinding;
 		PlannerExtension::Register(DBConfig::GetConfig(context), std::move(planner));

@@ -1,4 +1,5 @@
 #include "rewrites.hpp"
+#include "../generic/generic_plan.hpp"
 #include "../narrow/key_sets.hpp"
 #include "../normal_form/list_calls.hpp"
 #include "../parts/search.hpp"
@@ -134,9 +135,9 @@ constexpr Rewrite REWRITES[] = {
      "An aggregate or `LIMIT 1` that compares the outer row with a relation of at most 8,192 rows, such as \"the rate "
      "that was valid then\", is computed once for each class of outer values, and looked up."},
 
-	{Phase::TRANSLATED, RULE, "zoned bound as local time", LocalizeZonedBounds, KEEPS,
-     "A `timestamptz` bound, such as `now()`, on a `timestamp` or `date` column takes the column's type, so that it "
-     "skips row groups."},
+	{Phase::TRANSLATED, RULE, BOUND_ACROSS_CAST, LocalizeZonedBounds, KEEPS,
+     "A bound takes its column's type, so that it skips row groups: a `timestamptz`, such as `now()`, on a `timestamp` "
+     "or `date`, and a float on an integer."},
 	{Phase::TRANSLATED, FAST_PATH, "latest rows first", ReadLatestRowsFirst, KEEPS,
      "`ORDER BY` the time with a `LIMIT` reads the best row groups first, and skips the others."},
 	{Phase::TRANSLATED, FAST_PATH, "limit before joins", LimitBeforeOuterJoins, MOVES,
@@ -210,8 +211,8 @@ constexpr Rewrite REWRITES[] = {
 	{Phase::FINAL, STEP, "derived relations first", OrderDerivedInputs, KEEPS,
      "A subquery whose result the kernels read runs before them."},
 	{Phase::FINAL, FAST_PATH, GENERIC_PLAN, nullptr, KEEPS,
-     "A statement whose keys select few rows keeps one finished plan, without any of the above, for all values of its "
-     "parameters and of the clock."},
+     "A statement that reads few rows keeps one finished plan for all values of its parameters, of the clock and of "
+     "the settings in its policies."},
 };
 
 } // namespace

@@ -38,6 +38,9 @@ extension Connection {
     /// Statements that DuckDB has bound since the last call.
     package func takeBinds() -> Int { unsafe Int(lbx_connection_take_binds(handle)) }
 
+    /// Runs of DuckDB's optimizer since the last call.
+    package func takeOptimizerRuns() -> Int { unsafe Int(lbx_connection_take_optimizer_runs(handle)) }
+
     /// Rows that the last statement has read from relations and rollups.
     package func takeScannedRows() -> Int { unsafe Int(clamping: lbx_connection_scanned_rows(handle)) }
 

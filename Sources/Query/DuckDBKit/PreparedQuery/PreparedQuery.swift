@@ -8,7 +8,7 @@ internal import Platform
 public struct PreparedQuery: ~Copyable {
     let handle: duckdb_prepared_statement
     public let sql: String
-    private let watch: LockWatch
+    let watch: LockWatch
 
     init(taking handle: duckdb_prepared_statement, sql: String, _ watch: LockWatch) {
         self.watch = watch
@@ -94,20 +94,6 @@ public struct PreparedQuery: ~Copyable {
     /// It was just prepared, and reads the clock. It runs without another bind until it is expired.
     package func keepMoment() { unsafe lbx_prepared_keep_moment(handle) }
 
-    package enum GenericFit { case ready, otherValues, outdated }
-
-    /// See `lbx_generic_plan`.
-    package func makeGeneric() -> Bool {
-        watch.willTake()
-        defer { watch.didGive() }
-        return unsafe lbx_generic_plan(handle)
-    }
-
-    package func beginGeneric(keeping kept: Dependencies?) -> GenericFit {
-        let fit: lbx_generic_fit = withExtendedLifetime(kept) { unsafe lbx_generic_begin(handle, kept?.handle) }
-        return fit == LBX_GENERIC_READY ? .ready : fit == LBX_GENERIC_OTHER_VALUES ? .otherValues : .outdated
-    }
-
     /// Makes it the plan of all patches. Returns the name of their key, which is empty without one; nil if it cannot serve.
     package func keep(for patcher: Patcher) -> String? {
         unsafe lbx_patcher_keep_plan(patcher.handle, handle).map { unsafe String(cString: $0) }
@@ -115,10 +101,14 @@ public struct PreparedQuery: ~Copyable {
 
     /// Runs the statement with what is bound.
     public func execute(streaming: Bool = false) throws(LeibrixError) -> QueryResult {
+        unsafe try result { unsafe lbx_prepared_execute(handle, streaming, $0, &$1) }
+    }
+
+    func result(of run: (lbx_idle, inout duckdb_result) -> duckdb_state) throws(LeibrixError) -> QueryResult {
         watch.willTake()
         defer { watch.didGive() }
         var result = unsafe duckdb_result()
-        let state = unsafe lbx_prepared_execute(handle, streaming, { IdleWait.pause(idleMicros: Int($0)) }, &result)
+        let state: duckdb_state = unsafe run({ IdleWait.pause(idleMicros: Int($0)) }, &result)
         guard state == DuckDBSuccess else {
             defer { unsafe duckdb_destroy_result(&result) }
             let message = unsafe duckdb_result_error(&result).map { unsafe String(cString: $0) }

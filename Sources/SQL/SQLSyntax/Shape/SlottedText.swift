@@ -1,11 +1,12 @@
 /// An engine's text with the literals that a generic plan can take as slots (ADR 0052).
 ///
-/// Those are the literals that mean the same as a parameter of their type: a whole operand of a comparison, of BETWEEN
-/// or of IN, and a string anywhere that the text calls a date, a timestamp or a uuid.
+/// Those are the literals that mean the same as a parameter of their type: a whole operand of a comparison, of BETWEEN,
+/// IN, LIMIT or OFFSET, and a string anywhere that the text calls a date, a timestamp, an interval or a uuid. In
+/// PostgreSQL's dialect so does any operand of an operator or a cast, an item of an array, and a string in a call.
 package struct SlottedText: Sendable {
     package struct Literal: Sendable, Equatable {
         package enum Kind: String, Sendable {
-            case integer, bigint, date, timestamp, timestamptz, uuid
+            case integer, bigint, decimal, date, timestamp, timestamptz, interval, uuid
             /// It has the type of what it is compared with.
             case string
         }
@@ -13,6 +14,8 @@ package struct SlottedText: Sendable {
         package let kind: Kind
         /// Without quotes.
         package let bytes: ArraySlice<UInt8>
+        /// In DuckDB's dialect the literal may adapt its type, or choose a function by its value.
+        package let needsPostgres: Bool
     }
 
     private struct Place {
@@ -40,9 +43,9 @@ package struct SlottedText: Sendable {
             }
             let (token, first): (Token, Token) = (text.tokens[place], text.tokens[place - (found.hasPrefix ? 1 : 0)])
             let inner: Range<Int> = token.kind == .string ? token.start + 1..<token.end - 1 : token.range
-            literals.append(Literal(kind: found.kind, bytes: text.bytes[inner]))
+            literals.append(Literal(kind: found.kind, bytes: text.bytes[inner], needsPostgres: found.needsPostgres))
             places.append(Place(range: first.start..<token.end, hasPrefix: found.hasPrefix))
-            return .kind(found.kind.rawValue)
+            return .kind(found.kind == .decimal ? TextShape.numberType(text.bytes[inner]) ?? "" : found.kind.rawValue)
         }
         guard (1...Self.literalsMax).contains(literals.count),
             !text.tokens.contains(where: { $0.kind == .namedParameter })
@@ -55,7 +58,9 @@ package struct SlottedText: Sendable {
     package func sql(slots: [Int]) -> String {
         var (result, copied): ([UInt8], Int) = ([], 0)
         for (offset, index) in slots.enumerated() {
-            let (place, name): (Place, String) = (places[index], "$\(firstNumber + offset)")
+            let (place, number): (Place, String) = (places[index], "$\(firstNumber + offset)")
+            // The engine reads an interval's text, by the rules of the statement's dialect.
+            let name: String = literals[index].kind == .interval ? "CAST(\(number) AS VARCHAR)" : number
             result += bytes[copied..<place.range.lowerBound]
             result += (place.hasPrefix ? " CAST(\(name) AS \(literals[index].kind.rawValue)) " : " \(name) ").utf8
             copied = place.range.upperBound
@@ -69,37 +74,84 @@ private struct SlotRule {
 
     let text: SQLText
 
-    func literal(at place: Int) -> (kind: Kind, hasPrefix: Bool)? {
+    struct Found {
+        let kind: Kind
+        var hasPrefix: Bool = false
+        var needsPostgres: Bool = false
+    }
+
+    private static let intervalUnits: [String] = [
+        "year", "quarter", "month", "week", "day", "hour", "minute", "second", "milli", "micro", "decade", "centur",
+        "millenn",
+    ]
+
+    func literal(at place: Int) -> Found? {
         let token: Token = text.tokens[place]
-        if token.kind == .integer {
-            let digits: ArraySlice<UInt8> = text.bytes[token.range]
-            guard digits.count <= 18, digits.allSatisfy(TextShape.isDigit), isOperand(place) else { return nil }
-            return (digits.reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) } <= Int32.max ? .integer : .bigint, false)
+        if token.kind == .integer || token.kind == .number {
+            guard let type = TextShape.numberType(text.bytes[token.range]) else { return nil }
+            let kind: Kind = type == "i" ? .integer : type == "b" ? .bigint : .decimal
+            if isOperand(place) { return Found(kind: kind) }
+            return isInExpression(place) ? Found(kind: kind, needsPostgres: true) : nil
         }
         // A string may have doubled quotes, or go on in the next line.
         guard token.kind == .string, text.bytes[token.start] == UInt8(ascii: "'"),
             !text.bytes[token.start + 1..<token.end - 1].contains(UInt8(ascii: "'")), kind(at: place + 1) != .string
         else { return nil }
-        if let type = typeWord(at: place - 1) { return kind(at: place - 2) == .dot ? nil : (type, true) }
-        let isInCall: Bool = kind(at: place - 1) == .leftParen && isWord(place - 2, "cast") && isWord(place + 1, "as")
-        if isInCall || kind(at: place + 1) == .cast { return castType(at: place + 2).map { ($0, false) } }
-        return isOperand(place) ? (.string, false) : nil
+        if let type = typeWord(at: place - 1) {
+            return kind(at: place - 2) == .dot || hasUnit(type, at: place + 1)
+                ? nil : Found(kind: type, hasPrefix: true)
+        }
+        if isCast(place) { return castType(at: place + 2).map { Found(kind: $0) } }
+        if isOperand(place) { return Found(kind: .string) }
+        let isArgument: Bool = [.leftParen, .comma].contains(kind(at: place - 1)) || isWord(place - 1, "zone")
+        let isPattern: Bool = isWord(place - 1, "like") || isWord(place - 1, "ilike")
+        return isArgument || isPattern || isInExpression(place) ? Found(kind: .string, needsPostgres: true) : nil
+    }
+
+    private func isCast(_ place: Int) -> Bool {
+        kind(at: place + 1) == .cast
+            || kind(at: place - 1) == .leftParen && isWord(place - 2, "cast") && isWord(place + 1, "as")
+    }
+
+    /// As in INTERVAL '1' DAY.
+    private func hasUnit(_ type: Kind, at place: Int) -> Bool {
+        type == .interval && kind(at: place) == .word
+            && Self.intervalUnits.contains(where: text.lowered(text.tokens[place]).hasPrefix)
+    }
+
+    /// A number alone may be a column's position, or part of a type. After a sign the engine takes both for one literal.
+    private func isInExpression(_ place: Int) -> Bool {
+        let follows: Bool = kind(at: place - 1) == .symbol
+        let hasLeftOperand: Bool = isLiteral(place - 2) || [.rightParen, .quotedWord].contains(kind(at: place - 2))
+        if follows, text.isSymbol(text.tokens[place - 1], "-"), !hasLeftOperand { return false }
+        return follows || kind(at: place + 1) == .symbol || isCast(place)
+            || isWord(firstItem(before: place) - 2, "array")
+    }
+
+    /// Of a list of literals.
+    private func firstItem(before place: Int) -> Int {
+        var first: Int = place
+        while kind(at: first - 1) == .comma, isLiteral(first - 2), place - first <= 2 * SlottedText.literalsMax {
+            first -= 2
+        }
+        return first
     }
 
     private func kind(at place: Int) -> Token.Kind { text.token(at: place).kind }
     private func isWord(_ place: Int, _ word: String) -> Bool { text.isWord(text.token(at: place), word) }
-    private func isLiteral(_ place: Int) -> Bool { kind(at: place) == .integer || kind(at: place) == .string }
+    private func isLiteral(_ place: Int) -> Bool { [.integer, .number, .string].contains(kind(at: place)) }
 
     private func typeWord(at place: Int) -> Kind? {
         guard kind(at: place) == .word else { return nil }
-        return [.date, .timestamp, .timestamptz, .uuid].first { isWord(place, $0.rawValue) }
+        return [.date, .timestamp, .timestamptz, .interval, .uuid].first { isWord(place, $0.rawValue) }
     }
 
     private func castType(at place: Int) -> Kind? {
         guard let type = typeWord(at: place) else { return nil }
         let namesZone: Bool = type == .timestamp && isWord(place + 2, "time") && isWord(place + 3, "zone")
         let end: Int = place + (namesZone ? 4 : 1)
-        guard ![.leftParen, .leftBracket, .dot].contains(kind(at: end)), !isWord(end, "array") else { return nil }
+        guard ![.leftParen, .leftBracket, .dot].contains(kind(at: end)), !isWord(end, "array"), !hasUnit(type, at: end)
+        else { return nil }
         return namesZone && isWord(place + 1, "with") ? .timestamptz : type
     }
 
@@ -110,12 +162,9 @@ private struct SlotRule {
         if before.kind == .symbol {
             return ["=", "<", ">", "<=", ">=", "<>", "!="].contains { text.isSymbol(before, $0) }
         }
-        if isWord(place - 1, "between") { return true }
+        if ["between", "limit", "offset"].contains(where: { isWord(place - 1, $0) }) { return true }
         if isWord(place - 1, "and") { return isLiteral(place - 2) && isWord(place - 3, "between") }
-        var first: Int = place
-        while kind(at: first - 1) == .comma, isLiteral(first - 2), place - first <= 2 * SlottedText.literalsMax {
-            first -= 2
-        }
+        let first: Int = firstItem(before: place)
         return kind(at: first - 1) == .leftParen && isWord(first - 2, "in")
     }
 }

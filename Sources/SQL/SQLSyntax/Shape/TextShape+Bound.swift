@@ -31,7 +31,7 @@ extension TextShape {
     }
 
     /// As DuckDB's parser types it; nil unless it is digits with at most a point between them.
-    private static func numberType(_ bytes: ArraySlice<UInt8>) -> String? {
+    static func numberType(_ bytes: ArraySlice<UInt8>) -> String? {
         let point: Int? = bytes.firstIndex(of: UInt8(ascii: "."))
         guard bytes.count <= numberBytesMax, point != bytes.startIndex, point != bytes.endIndex - 1,
             bytes.indices.allSatisfy({ $0 == point || isDigit(bytes[$0]) })

@@ -22,6 +22,8 @@ package final class QueryRecord: Sendable {
         package var route = "local"
         var report: RouteReport?
         package var isPlanCached: Bool?
+        /// The router does not see every statement that has one.
+        package var hasGenericPlan: Bool = false
         package var error: String?
     }
 
@@ -310,7 +312,8 @@ extension QueryRecord {
         let now = current
         let nanos = now.outcome == .running ? nowNanos &- startedNanos : now.nanos
         let cpu: Value = now.cpuNanos.map { .double(Double($0 + now.planningNanos) / 1e6) } ?? .null
-        let checks: [Value] = [.optional(now.report?.fastPathNames), .optional(now.report?.answerCheck)]
+        let fastPaths: String? = now.report?.fastPathNames ?? (now.hasGenericPlan ? FastPaths.genericPlan : nil)
+        let checks: [Value] = [.optional(fastPaths), .optional(now.report?.answerCheck)]
         let last: [Value] = [cpu, .optional(subject), .string(door)] + checks + [.optional(now.report?.stalenessMS)]
         return [
             .integer(Int64(id)), .integer(Int64(session)), .string(user), .string(door), .string(now.outcome.rawValue),

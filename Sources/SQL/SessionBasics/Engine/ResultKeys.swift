@@ -56,8 +56,6 @@ package struct ResultKeys {
 extension Value {
     /// In lower case, if it is a text that a cast to a date would read from the clock.
     fileprivate var momentWord: String? {
-        guard case .string(let text) = self, text.utf8.count <= 16 else { return nil }
-        let word: String = text.filter { !$0.isWhitespace }.lowercased()
-        return ["now", "today", "tomorrow", "yesterday"].contains(word) ? word : nil
+        if case .string(let text) = self { text.momentWord } else { nil }
     }
 }

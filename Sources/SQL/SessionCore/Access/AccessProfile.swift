@@ -106,11 +106,12 @@ package struct AccessProfile: Sendable {
     /// A setting that is not set is NULL, which hides rows.
     static func sql(_ reference: SessionReference, _ context: StatementContext) -> String? {
         switch reference {
-        case .currentUser: sqlString(context.currentUserName)
-        case .sessionUser: sqlString(context.login.name)
+        case .currentUser: PolicySlots.mark + sqlString(context.currentUserName)
+        case .sessionUser: PolicySlots.mark + sqlString(context.login.name)
         case .currentDatabase: sqlString(context.server.configuration.database)
         case .currentSetting(.text(let name), _):
-            context.settings.value(name.lowercased()).map(sqlString) ?? "CAST(NULL AS VARCHAR)"
+            context.settings.value(name.lowercased()).map { PolicySlots.mark + sqlString($0) }
+                ?? "CAST(NULL AS VARCHAR)"
         default: nil
         }
     }

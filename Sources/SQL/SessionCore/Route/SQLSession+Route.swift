@@ -117,6 +117,7 @@ extension SQLSession {
         var request = EngineRequest(
             text: text, profile: profile, parameters: bound(plan, parameters), expected: plan.description.columns,
             scanToken: token, requireReadable: context.privileges.lateCheck(plan))
+        request.policySlots = derived.policySlots
         if plan.routedFacts(routed.inputs) != nil {
             (request.routed, request.profile.oldestAccepted) = (routed, routed.inputs.staleness?.oldest)
             // The executor that described the query has its plan.

@@ -232,8 +232,8 @@ extension SQLSession {
             // A cursor's time is that of each FETCH, not of its life.
             if isCursor { deadline.map(server.deadlines.disarm) }
             let notices = takeFunctionNotices() + (routed.notice.map { [$0] } ?? []) + warnings(plan)
-            let isHit = started.stream.isPlanHit
-            record?.update { $0.isPlanCached = isHit }
+            let (isHit, isGeneric): (Bool, Bool) = (started.stream.isPlanHit, started.stream.hasGenericPlan)
+            record?.update { ($0.isPlanCached, $0.hasGenericPlan) = (isHit, isGeneric) }
             if started.isFinished, !started.isOfSource, !hasAsked { routed.store(plan.columns, started.batches) }
             let isPortal: Bool = transaction.isBlock && record != nil && !isCursor && nesting.depth == 0
             let willRead: (@Sendable () -> Void)? = isPortal ? openPortal(control, deadline: deadline) : nil

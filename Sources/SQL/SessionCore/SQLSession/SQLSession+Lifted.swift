@@ -12,6 +12,7 @@ extension SQLSession {
         var known: PreparedStatement?
         let key: StatementCache.Key
         let versions: StatementCache.Versions
+        var sharedKey: StatementCache.Key?
         var shapeKey: StatementCache.Key?
         var lifted: LiftedText?
         var isSecond = false
@@ -29,6 +30,15 @@ extension SQLSession {
             }
             server.counters.knownTexts.add()
             sight.known = known.renewed(statement)
+            return sight
+        }
+        sight.sharedKey = keyWithoutPolicyValues(statement.sql, types)
+        if let shared = sight.sharedKey,
+            case .statement(let known)? = server.statements.find(shared, at: sight.versions)?.value
+        {
+            server.counters.knownTexts.add()
+            let source = PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis)
+            sight.known = known.made(of: source).renewed(statement)
             return sight
         }
         guard types.isEmpty, server.tables != nil, let lifted = lifted(statement) else { return sight }
@@ -49,6 +59,11 @@ extension SQLSession {
         default: break
         }
         return sight
+    }
+
+    /// A query for the engine gets its policies only as it runs, so the sessions of all customers share it.
+    private func keyWithoutPolicyValues(_ sql: String, _ types: [DataType?]) -> StatementCache.Key? {
+        derived.policySlots?.applied(to: derived.profile).map { .init(.prepared, sql, $0, clientTypes: types) }
     }
 
     private func lifted(_ statement: StatementText) -> LiftedText? {
@@ -78,7 +93,8 @@ extension SQLSession {
 
     private func keep(text prepared: PreparedStatement, _ sight: Sight) {
         let plan: EnginePlan? = if case .engine(let plan)? = prepared.sessionPlan { plan } else { nil }
-        server.statements.keep(.statement(prepared), for: sight.key, at: sight.versions, plan: plan)
+        let key: StatementCache.Key? = plan == nil ? nil : sight.sharedKey
+        server.statements.keep(.statement(prepared), for: key ?? sight.key, at: sight.versions, plan: plan)
     }
 
     private func shape(_ lifted: LiftedText, like prepared: PreparedStatement) async -> StatementCache.Value? {

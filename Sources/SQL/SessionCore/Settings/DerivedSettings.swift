@@ -25,6 +25,7 @@ package final class DerivedSettings: Sendable {
     let isUTC: Bool
     let scansRows: Bool
     let usesResultCache: Bool
+    let policySlots: PolicySlots?
 
     init(
         _ settings: SessionSettings, catalog: String?, user: String, version: PlanVersion, tableSchemas: [String],
@@ -37,7 +38,7 @@ package final class DerivedSettings: Sendable {
         profile.setMode(accelerates: settings.isOn("acceleration"), isReference: settings.isOn("reference_mode"))
         profile.disable(rewrites: (settings.value("disabled_rewrites") ?? "").split(separator: ", ").map(String.init))
         profile.maxStalenessMS = settings.integer("max_staleness")
-        self.profile = profile
+        (self.profile, policySlots) = (profile, PolicySlots(profile))
         searchSchemas = (temporary.map { [$0] } ?? []) + settings.schemas(user: user, tableSchemas)
         basis = PlanBasis(version: version, names: searchSchemas + [access.profile.key])
         application = settings.value("application_name") ?? ""

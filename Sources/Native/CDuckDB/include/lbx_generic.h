@@ -1,0 +1,31 @@
+// Generic plans: one finished plan for all values of a statement's parameters, of the clock, and of the session's
+// values in row policies. A policy's condition names the Nth of those, from 0, as lbx_policy_value(N).
+#pragma once
+#include "lbx_facts.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+// The texts lie one after the other, and each ends with a zero byte.
+typedef struct {
+	const char *texts;
+	size_t count;
+} lbx_policy_values;
+
+// Replaces the statement's plan by one with slots for parameters of the types that are set. The values serve for
+// estimates only. Returns null, or why the statement does not suit; it must not run then.
+const char *lbx_generic_make(duckdb_prepared_statement statement, lbx_policy_values policy_values);
+// Whether the parameters that are set have the plan's types, and the values that it holds as constants.
+bool lbx_generic_fits(duckdb_prepared_statement statement);
+// As lbx_prepared_execute, on the calling thread alone. It fails with "lbx:replan" unless `dependencies` hold, and
+// fails when it has read more rows than a small statement does.
+duckdb_state lbx_generic_execute(duckdb_prepared_statement statement, const lbx_dependencies *dependencies,
+                                 lbx_policy_values policy_values, lbx_idle idle, duckdb_result *result);
+
+// How often DuckDB's optimizer has run since the last call.
+uint64_t lbx_connection_take_optimizer_runs(duckdb_connection connection);
+
+#ifdef __cplusplus
+}
+#endif

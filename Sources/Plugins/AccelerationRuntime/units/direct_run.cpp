@@ -1,0 +1,2 @@
+// These files are compiled as one translation unit.
+#include "../small_results/direct_run.cpp"

@@ -1,0 +1,39 @@
+package import Base
+internal import CDuckDB
+internal import Platform
+
+/// The session's values in the conditions of its row policies, as a generic plan takes them.
+package struct PolicyValues: Sendable {
+    private let texts: [CChar]
+    private let count: Int
+
+    /// No value has a zero byte.
+    package init(_ values: [String] = []) { (texts, count) = (values.flatMap(\.utf8CString), values.count) }
+
+    fileprivate func withCValue<T>(_ body: (lbx_policy_values) -> T) -> T {
+        unsafe texts.withUnsafeBufferPointer { unsafe body(lbx_policy_values(texts: $0.baseAddress, count: count)) }
+    }
+}
+
+/// See lbx_generic.h. The parameters are bound before each call.
+extension PreparedQuery {
+    /// Returns why the statement cannot have a generic plan, or nil.
+    package func makeGeneric(_ policyValues: PolicyValues) -> String? {
+        watch.willTake()
+        defer { watch.didGive() }
+        return unsafe policyValues.withCValue { unsafe lbx_generic_make(handle, $0).map { unsafe String(cString: $0) } }
+    }
+
+    package var fitsGenericPlan: Bool { unsafe lbx_generic_fits(handle) }
+
+    package func executeGeneric(_ dependencies: Dependencies, _ policyValues: PolicyValues) throws(LeibrixError)
+        -> QueryResult
+    {
+        defer { extendLifetime(dependencies) }
+        return unsafe try result { idle, result in
+            unsafe policyValues.withCValue {
+                unsafe lbx_generic_execute(handle, dependencies.handle, $0, idle, &result)
+            }
+        }
+    }
+}
