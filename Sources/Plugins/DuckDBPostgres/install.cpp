@@ -323,7 +323,7 @@ static duckdb_state HandOver(unique_ptr<PreparedStatement> planned, duckdb_prepa
 	return has_failed ? DuckDBError : DuckDBSuccess;
 }
 
-static duckdb_state PrepareText(duckdb_connection connection, const char *sql, lbx_caution caution,
+static duckdb_state PrepareText(duckdb_connection connection, const char *sql, lbx_replan_options replan,
                                 PreparationObserver *observer, duckdb_prepared_statement *statement) {
 	auto &own = *reinterpret_cast<Connection *>(connection);
 	auto state = DialectState::Of(*own.context);
@@ -342,7 +342,7 @@ static duckdb_state PrepareText(duckdb_connection connection, const char *sql, l
 	}
 	unique_ptr<PreparedStatement> planned;
 	try {
-		CautiousReading reading{caution.widens, caution.guards, caution.guards};
+		CautiousReading reading{replan.widens, replan.guards, replan.guards};
 		auto parsed_again = [&] { return std::move(own.ExtractStatements(sql)[0]); };
 		planned = Planned(own, *state, std::move(statements[0]), reading, observer);
 		// A branch's condition may be one that no subquery can repeat, such as a window function.
@@ -356,7 +356,7 @@ static duckdb_state PrepareText(duckdb_connection connection, const char *sql, l
 		}
 		if (planned->HasError() && observer && observer->HasMovedPositions() &&
 		    planned->GetErrorObject().Type() != ExceptionType::INTERRUPT) {
-			return PrepareText(connection, sql, caution, nullptr, statement);
+			return PrepareText(connection, sql, replan, nullptr, statement);
 		}
 		if (planned->HasError() && planned->GetErrorObject().Type() == ExceptionType::INTERNAL) {
 			planned = Planned(own, *state, parsed_again(), reading, nullptr, true);
@@ -376,12 +376,12 @@ static duckdb_state PrepareText(duckdb_connection connection, const char *sql, l
 	return HandOver(std::move(planned), statement);
 }
 
-duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caution caution,
+duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_replan_options replan,
                          duckdb_prepared_statement *statement) {
 	auto &own = *reinterpret_cast<Connection *>(connection);
 	unique_ptr<PreparationObserver> observer;
 	try {
-		observer = observe_preparation && !caution.widens && !caution.guards ? observe_preparation(own, sql) : nullptr;
+		observer = observe_preparation && !replan.widens && !replan.guards ? observe_preparation(own, sql) : nullptr;
 		if (auto planned = observer ? observer->Reuse() : nullptr) {
 			return HandOver(std::move(planned), statement);
 		}
@@ -389,5 +389,5 @@ duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caut
 		// The ordinary way meets it again, if it is the statement's own.
 		observer = nullptr;
 	}
-	return PrepareText(connection, sql, caution, observer.get(), statement);
+	return PrepareText(connection, sql, replan, observer.get(), statement);
 }

@@ -40,14 +40,14 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     var wasBoundLate: Bool = false
 
     static func prepare(
-        _ sql: String, _ caution: Caution, as part: PlanPart, _ shaped: ShapedText?, on connection: Connection
+        _ sql: String, _ replan: ReplanOptions, as part: PlanPart, _ shaped: ShapedText?, on connection: Connection
     ) throws(LeibrixError) -> CachedPlan {
         var (names, facts): (AskedNames, QueryFacts?) = (AskedNames(), nil)
         let plan: CachedPlan = try connection.namesAsked(into: &names) { () throws(LeibrixError) in
             try connection.noteFacts(in: &facts) { () throws(LeibrixError) in
                 try connection.binding(part) { () throws(LeibrixError) in
                     try connection.binding(shaped) { () throws(LeibrixError) in
-                        CachedPlan(try connection.prepare(sql, caution), part: part)
+                        CachedPlan(try connection.prepare(sql, replan), part: part)
                     }
                 }
             }

@@ -7,7 +7,7 @@ internal import Recipes
 extension ClientStatement {
     /// nil if it is too large, or needs more than `savedSettings`.
     var sample: Recipe.Sample? {
-        guard caution == Caution(), profile.disabledRewrites.isEmpty,
+        guard replan == ReplanOptions(), profile.disabledRewrites.isEmpty,
             profile.likeness == ExecutionProfile.usualLikeness,
             parameters.values.reduce(sql.utf8.count, { $0 + $1.value.memoryBytes }) <= RecipeLimits.sampleBytesMax
         else { return nil }
@@ -36,7 +36,9 @@ extension ClientStatement {
         profile.key += JSON.array(policies.map { [.string($0.schema), .string($0.name), .string($0.condition)] }).text()
         profile.key += access.trust.key
         (sql, self.tenant, self.profile) = (sample.sql, tenant, profile)
-        (parameters, caution, maxStalenessSeconds) = (sample.parameters.mapValues { ($0.value, $0.type) }, Caution(), 0)
+        (parameters, replan, maxStalenessSeconds) = (
+            sample.parameters.mapValues { ($0.value, $0.type) }, ReplanOptions(), 0
+        )
     }
 
     private static func restrictions(_ policies: [RowPolicy], _ trust: Trust) -> String {
@@ -51,7 +53,7 @@ extension ClientStatement {
         plain.accelerates = false
         let executor: Executor = Executor(number: 0, connection: connection, admission: admission)
         try executor.apply(plain)
-        let plan: any QueryPlan = try executor.plan(sql, caution).plan
+        let plan: any QueryPlan = try executor.plan(sql, replan).plan
         plan.prepared.needsValues()
         var named: AskedNames = AskedNames()
         let facts: QueryFacts? = try connection.namesAsked(into: &named) { () throws(LeibrixError) in

@@ -11,14 +11,14 @@ struct ClientStatement: SampleStatement {
     let maxStalenessSeconds: Double
     let profile: ExecutionProfile
     let parameters: QueryParameters
-    let caution: Caution
+    let replan: ReplanOptions
 
     init(_ request: EngineRequest, tenant: String) {
         var profile = request.profile
         // The tenant's limit is on what one statement asks for, and a stored subquery has the rows of many.
         profile.scanRowsMax = nil
         (sql, self.tenant, self.profile) = (request.text.sql, tenant, profile)
-        (parameters, caution) = (request.parameters, request.caution)
+        (parameters, replan) = (request.parameters, request.replan)
         let acceptsStale = profile.oldestAccepted != nil && request.routed?.query?.isRestricted != true
         maxStalenessSeconds = acceptsStale ? Double(profile.maxStalenessMS) / 1_000 : 0
     }
@@ -28,7 +28,7 @@ struct ClientStatement: SampleStatement {
     ) {
         let executor = Executor(number: 0, connection: connection, admission: admission)
         try executor.apply(profile)
-        let plan = try executor.plan(sql, caution).plan
+        let plan = try executor.plan(sql, replan).plan
         plan.prepared.needsValues()
         guard let facts = try plan.bind(parameters, tableRows: 1, on: connection) else { throw .stalePlan }
         // No session would answer.

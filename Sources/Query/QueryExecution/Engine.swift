@@ -179,7 +179,7 @@ package final class Engine: Sendable {
         case .afterFreeingMemory:
             let hadRerun = reruns.runner.giveUpMemory()
             return !holdsExecutor && ledger.giveUpMemory() || hadRerun
-        case .cautiously(let caution): request.caution = caution
+        case .replanned(let replan): request.replan = replan
         }
         return true
     }
@@ -315,10 +315,10 @@ package final class Engine: Sendable {
         executor.connection.deferJoinIndexes(defers)
         let maySplit = request.routed != nil && request.profile.accelerates && !request.plansAnew
         let found = try executor.plan(
-            request.text.sql, request.caution, isAnew: request.plansAnew,
+            request.text.sql, request.replan, isAnew: request.plansAnew,
             parameters: maySplit ? request.parameters : nil)
         guard !defers, found.plan.facts?.dependencies.awaitJoinIndex == true else { return found }
-        return try executor.plan(request.text.sql, request.caution, isAnew: true)
+        return try executor.plan(request.text.sql, request.replan, isAnew: true)
     }
 
     /// Executing may bind the statement anew. Its error may show a value, so that is kept back, too.

@@ -146,7 +146,7 @@ package struct EngineRequest: Sendable {
     package var session: Int32 = 0
     package var replay: Replay?
     package var calls: (any SessionCalls)?
-    var caution = Caution()
+    var replan = ReplanOptions()
     /// A cached plan must not be used.
     var plansAnew: Bool = false
     /// Throws where the user may not read what the plan turns out to; nil for an administrator.

@@ -77,19 +77,20 @@ package final class Executor: @unchecked Sendable {
     /// there runs over relations as they are, but says of its columns what was so when it was made: who describes asks for it anew.
     /// With `parameters` it may be put together from parts that other statements have left.
     package func plan(
-        _ sql: String, _ caution: Caution = Caution(), isAnew: Bool = false, parameters: QueryParameters? = nil
+        _ sql: String, _ replan: ReplanOptions = ReplanOptions(), isAnew: Bool = false,
+        parameters: QueryParameters? = nil
     ) throws(LeibrixError) -> (plan: any QueryPlan, isHit: Bool) {
         followFunctions()
         // The plan that is made now stays until the next, since a description is followed by its execution.
         if budget?.isExceeded == true { trimPlans() }
         defer { report() }
         let key: KeptPlans.Key = KeptPlans.Key(
-            sql: sql, profile: applied ?? ExecutionProfile(searchPath: "", timeZone: ""), caution: caution)
+            sql: sql, profile: applied ?? ExecutionProfile(searchPath: "", timeZone: ""), replan: replan)
         lastEntry = kept.entry(for: key)
         let known: (any QueryPlan)? = isAnew ? nil : lastEntry?.plan
         // A whole plan that would be bound again for each execution is worth replacing too.
         let whole = known as? CachedPlan
-        if let parameters, caution == Caution(), known == nil || whole.map(isWorthSplitting) == true {
+        if let parameters, replan == ReplanOptions(), known == nil || whole.map(isWorthSplitting) == true {
             whole?.isUnsplittable = true
             let began = CPUClock.threadNanos()
             if let plan = split(key, parameters, isKnown: whole != nil) {
@@ -157,7 +158,7 @@ package final class Executor: @unchecked Sendable {
     func prepare(_ key: KeptPlans.Key) throws(LeibrixError) -> (plan: CachedPlan, isKept: Bool) {
         _ = (connection.takePlanConstants(), connection.takeCalls())
         let shaped: ShapedText? = admission == nil ? nil : kept.shaped(key)
-        let plan: CachedPlan = try CachedPlan.prepare(key.sql, key.caution, as: key.part, shaped, on: connection)
+        let plan: CachedPlan = try CachedPlan.prepare(key.sql, key.replan, as: key.part, shaped, on: connection)
         plan.callsSession = connection.takeCalls()
         plan.constantBytes = connection.takePlanConstants()
         // Long texts are made by programs, with other constants each time; large constants that were computed would stay in the plan.

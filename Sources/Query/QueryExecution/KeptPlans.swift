@@ -12,17 +12,17 @@ struct KeptPlans {
     struct Key: Hashable {
         @Bytewise var sql: String
         let profile: ExecutionProfile
-        var caution: Caution = Caution()
+        var replan: ReplanOptions = ReplanOptions()
         var part: PlanPart = .whole
 
         func ofPart(_ part: PlanPart, _ sql: String) -> Key {
-            Key(sql: sql, profile: part == .template ? profile.forTemplates : profile, caution: caution, part: part)
+            Key(sql: sql, profile: part == .template ? profile.forTemplates : profile, replan: replan, part: part)
         }
 
         /// For audits. `==` compares one spelling of the settings, which could lack one.
         fileprivate func hasSameSettings(as other: Key) -> Bool {
             let (own, others): (ExecutionProfile, ExecutionProfile) = (profile, other.profile)
-            return sql.utf8.elementsEqual(other.sql.utf8) && (caution, part) == (other.caution, other.part)
+            return sql.utf8.elementsEqual(other.sql.utf8) && (replan, part) == (other.replan, other.part)
                 && (own.searchPath, own.timeZone, own.dialect) == (others.searchPath, others.timeZone, others.dialect)
                 && (own.dayOrder, own.likeness) == (others.dayOrder, others.likeness)
                 && (own.accelerates, own.isReference) == (others.accelerates, others.isReference)
@@ -115,7 +115,8 @@ struct KeptPlans {
 
     /// The text as one of its shape; nil if it is to be bound by itself.
     mutating func shaped(_ key: Key) -> ShapedText? {
-        guard key.profile.accelerates, key.caution == Caution(), key.sql.utf8.count <= ExecutionLimits.planTextBytesMax,
+        guard key.profile.accelerates, key.replan == ReplanOptions(),
+            key.sql.utf8.count <= ExecutionLimits.planTextBytesMax,
             let text = try? SQLText(key.sql)
         else { return nil }
         let shape: TextShape = .bound(text)

@@ -104,7 +104,7 @@ final class Learner: Sendable {
         let executor = Executor(number: 0, connection: connection, admission: aggregates)
         try executor.apply(profile)
         connection.setMoment(input.momentMicros)
-        let plan = try executor.plan(input.sql, input.caution).plan
+        let plan = try executor.plan(input.sql, input.replan).plan
         plan.prepared.needsValues()
         guard let facts = try plan.bind(input.parameters, tableRows: 1, on: connection), Self.canLearn(from: facts),
             !plan.prepared.callsSession

@@ -56,7 +56,7 @@ struct PlanCheck {
         let executor: Executor = Executor(number: 0, connection: connection)
         try executor.apply(profile)
         connection.setMoment(request.momentMicros)
-        let plan: any QueryPlan = try executor.plan(request.text.sql, request.caution).plan
+        let plan: any QueryPlan = try executor.plan(request.text.sql, request.replan).plan
         plan.prepared.needsValues()
         guard let facts = try plan.bind(request.parameters, tableRows: 1, on: connection),
             facts.volatility != .volatile, !plan.prepared.callsSession, !connection.takeCalls(),

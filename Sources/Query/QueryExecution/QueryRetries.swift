@@ -14,7 +14,7 @@ package struct QueryRetries: Sendable {
         /// Cached plans and results give way to a running statement. Pointless if they held nothing.
         case afterFreeingMemory
         /// With wider decimals, or with subqueries that run only for the rows that reach them.
-        case cautiously(Caution)
+        case replanned(ReplanOptions)
     }
 
     /// Others may publish a relation several times before a statement has its snapshot.
@@ -23,8 +23,8 @@ package struct QueryRetries: Sendable {
     private var replans: Int = 0
     private var hasDroppedAcceleration: Bool = false
     private var hasFreedMemory: Bool = false
-    private var caution: Caution = Caution()
-    private var errorBeforeCaution: LeibrixError?
+    private var replan: ReplanOptions = ReplanOptions()
+    private var errorBeforeReplan: LeibrixError?
 
     package init() {}
 
@@ -43,15 +43,15 @@ package struct QueryRetries: Sendable {
         if isRewritten, error.mayBeOfRewrite, !exchange(&hasDroppedAcceleration, with: true) {
             return .withoutAcceleration
         }
-        guard let next = Caution(against: error, after: caution) else { return nil }
-        (caution, errorBeforeCaution) = (next, error)
-        return .cautiously(caution)
+        guard let next = ReplanOptions(against: error, after: replan) else { return nil }
+        (replan, errorBeforeReplan) = (next, error)
+        return .replanned(replan)
     }
 
     /// The client's error. The cautious reading may have no plan, as where a condition has an aggregate, and the error
     /// that led to it is then the one to report.
     package func reported(_ last: LeibrixError) -> LeibrixError {
-        ["0A", "42"].contains(where: last.sqlState.hasPrefix) ? errorBeforeCaution ?? last : last
+        ["0A", "42"].contains(where: last.sqlState.hasPrefix) ? errorBeforeReplan ?? last : last
     }
 }
 

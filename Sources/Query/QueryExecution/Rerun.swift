@@ -12,7 +12,7 @@ struct RerunInput: Sendable {
     let sql: String
     let profile: ExecutionProfile
     let parameters: QueryParameters
-    let caution: Caution
+    let replan: ReplanOptions
     let momentMicros: Int64
     let facts: QueryFacts
     let tables: PinnedTables
@@ -25,13 +25,13 @@ struct RerunInput: Sendable {
         var plain = request.profile
         plain.accelerates = false
         (sql, profile, parameters) = (request.text.sql, plain, request.parameters)
-        (caution, momentMicros) = (request.caution, request.momentMicros)
+        (replan, momentMicros) = (request.replan, request.momentMicros)
         (self.facts, self.tables, self.countsPlanning) = (facts, tables, countsPlanning)
     }
 
     init(_ statement: ClientStatement, facts: QueryFacts, tables: PinnedTables) {
         (sql, profile, parameters) = (statement.sql, statement.profile, statement.parameters)
-        (caution, momentMicros) = (statement.caution, Clock.system.wallMicros())
+        (replan, momentMicros) = (statement.replan, Clock.system.wallMicros())
         (self.facts, self.tables, countsPlanning) = (facts, tables, true)
     }
 }
@@ -75,7 +75,7 @@ struct Rerun: Sendable {
         try executor.apply(profile)
         connection.setMoment(input.momentMicros)
         let began = CPUClock.threadNanos()
-        let plan = try executor.plan(input.sql, input.caution).plan
+        let plan = try executor.plan(input.sql, input.replan).plan
         // A query over tables alone is bound before it runs only if it is said to read some rows.
         let tableRows = input.facts.readsDatasets ? 0 : 1
         guard let facts = try plan.bind(input.parameters, tableRows: tableRows, on: connection), readsTheSame(facts)

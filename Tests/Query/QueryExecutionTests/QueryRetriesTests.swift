@@ -52,11 +52,11 @@ import Testing
 
     @Test func everyOtherRemedyIsTriedOnce() throws {
         let overflow = engineError("Out of Range", "Overflow in addition of DECIMAL(38)")
-        let caution = try #require(Caution(against: overflow))
-        let guarded = try #require(Caution(against: overflow, after: caution))
-        #expect(retries(overflow) == [.cautiously(caution), .cautiously(guarded)])
+        let replan = try #require(ReplanOptions(against: overflow))
+        let guarded = try #require(ReplanOptions(against: overflow, after: replan))
+        #expect(retries(overflow) == [.replanned(replan), .replanned(guarded)])
         #expect(
-            retries(overflow, isRewritten: true) == [.withoutAcceleration, .cautiously(caution), .cautiously(guarded)])
+            retries(overflow, isRewritten: true) == [.withoutAcceleration, .replanned(replan), .replanned(guarded)])
         let severalRows = LeibrixError(.invalidValue, "", sqlState: "21000")
         #expect(retries(severalRows, isRewritten: true).first == .withoutAcceleration)
         let outOfMemory = LeibrixError(.memoryBudget, "")

@@ -197,10 +197,10 @@ struct SourceAnswer {
         return (sql, poll.mark, nil)
     }
 
-    private func execute(_ sql: String, _ caution: Caution, over remote: [RemoteTable]) throws(LeibrixError)
+    private func execute(_ sql: String, _ replan: ReplanOptions, over remote: [RemoteTable]) throws(LeibrixError)
         -> QueryResult
     {
-        let query = try connection.prepare(sql, caution)
+        let query = try connection.prepare(sql, replan)
         for (index, name) in query.parameterNames.enumerated() {
             guard let parameter = request["parameters"]?.array?.first(where: { $0["number"]?.integer == Int64(name) }),
                 let literal = parameter["value"]?.string, let type = parameter["type"].flatMap({ ColumnDefinition(json: $0) })?.type
@@ -208,7 +208,7 @@ struct SourceAnswer {
             try query.bind(index, try connection.rows("SELECT \(literal)").first?.first ?? .null, as: type)
         }
         do throws(LeibrixError) { return try RemoteTable.execute(query, over: remote, connection) } catch let first {
-            guard let next = Caution(against: first, after: caution) else { throw first }
+            guard let next = ReplanOptions(against: first, after: replan) else { throw first }
             do throws(LeibrixError) { return try execute(sql, next, over: remote) } catch { throw first }
         }
     }
@@ -220,7 +220,7 @@ struct SourceAnswer {
         try connection.execute("SET SESSION parquet_metadata_cache = true")
         connection.setDialect(scope.dialect, scope.dayOrder)
         defer { connection.setDialect(.duckDB) }
-        var result = try execute(sql, Caution(), over: remote)
+        var result = try execute(sql, ReplanOptions(), over: remote)
         let columns = result.columns.map { ColumnDefinition($0.name, $0.type) }
         var options = SegmentWriterOptions()
         options.isDurable = false

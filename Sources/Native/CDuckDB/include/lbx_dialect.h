@@ -55,15 +55,16 @@ bool lbx_connection_take_calls(duckdb_connection connection);
 // and are replayed. Once an instance, when all are registered. Returns NULL, or a malloc'ed message.
 char *lbx_session_functions_seal(duckdb_connection connection);
 // Slower readings of a query in PostgreSQL's dialect, for one that has failed.
-typedef struct lbx_caution {
+typedef struct lbx_replan_options {
 	// Decimals are computed as numerics without a precision.
 	bool widens;
 	// Subqueries compute only the rows that SQL would read, in either dialect. A query that this does not change is
 	// refused.
 	bool guards;
-} lbx_caution;
+} lbx_replan_options;
 // duckdb_prepare in the connection's dialect, with the same errors.
-duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_caution caution, duckdb_prepared_statement *statement);
+duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_replan_options replan,
+                         duckdb_prepared_statement *statement);
 typedef enum {
 	// As the connection's dialect has it.
 	LBX_TREE_IN_DIALECT,

@@ -115,17 +115,6 @@ bool lbx_prepared_bind(duckdb_prepared_statement statement, const lbx_dependenci
 // The plan holds parameter values or the time as constants: it is not run again.
 void lbx_prepared_expire(duckdb_prepared_statement statement);
 
-// Replaces the plan by one with slots for parameters of the types that are set, and for the clock. False if the
-// statement does not suit; it must not run then.
-bool lbx_generic_plan(duckdb_prepared_statement statement);
-typedef enum { LBX_GENERIC_READY, LBX_GENERIC_OTHER_VALUES, LBX_GENERIC_OUTDATED } lbx_generic_fit;
-// Before each execution, with the parameters set. If it is ready, the connection's tasks stay on the calling thread
-// until `lbx_generic_end`, and its scans fail when they have read more rows than a small statement does.
-lbx_generic_fit lbx_generic_begin(duckdb_prepared_statement statement, const lbx_dependencies *kept);
-void lbx_generic_lift_row_limit(duckdb_connection connection);
-// Once no query is active.
-void lbx_generic_end(duckdb_connection connection);
-
 #ifdef __cplusplus
 }
 #endif

@@ -22,6 +22,10 @@ bool lbx_generic_fits(duckdb_prepared_statement statement);
 // fails when it has read more rows than a small statement does.
 duckdb_state lbx_generic_execute(duckdb_prepared_statement statement, const lbx_dependencies *dependencies,
                                  lbx_policy_values policy_values, lbx_idle idle, duckdb_result *result);
+// A run that has given its first rows can no longer yield to another plan, so it may read any number of rows.
+void lbx_generic_lift_row_limit(duckdb_connection connection);
+// Ends a run, once no query is active.
+void lbx_generic_end(duckdb_connection connection);
 
 // How often DuckDB's optimizer has run since the last call.
 uint64_t lbx_connection_take_optimizer_runs(duckdb_connection connection);

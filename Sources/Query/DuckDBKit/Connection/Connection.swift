@@ -41,14 +41,15 @@ public final class Connection: @unchecked Sendable {
     }
 
     /// Plans one statement, read in the connection's dialect. Throws for none and for several.
-    public func prepare(_ sql: String) throws(LeibrixError) -> PreparedQuery { try prepare(sql, Caution()) }
+    public func prepare(_ sql: String) throws(LeibrixError) -> PreparedQuery { try prepare(sql, ReplanOptions()) }
 
-    package func prepare(_ sql: String, _ caution: Caution) throws(LeibrixError) -> PreparedQuery {
+    package func prepare(_ sql: String, _ replan: ReplanOptions) throws(LeibrixError) -> PreparedQuery {
         revive()
         watch.willTake()
         defer { watch.didGive() }
         var statement: duckdb_prepared_statement?
-        let state = unsafe lbx_prepare(handle, sql, lbx_caution(widens: caution.widens, guards: caution.guards), &statement)
+        let state = unsafe lbx_prepare(
+            handle, sql, lbx_replan_options(widens: replan.widens, guards: replan.guards), &statement)
         guard state == DuckDBSuccess, let made = unsafe statement else {
             defer { unsafe duckdb_destroy_prepare(&statement) }
             let message = unsafe duckdb_prepare_error(statement).map { unsafe String(cString: $0) }

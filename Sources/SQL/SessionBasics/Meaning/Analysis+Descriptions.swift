@@ -35,12 +35,12 @@ extension ResultColumn {
         let known = analyzed.flatMap { $0.count == fields.count && !isInOtherOrder($0, fields) ? $0 : nil }
         return fields.enumerated().map { place, field in
             let column = ResultColumn(known?[place].name ?? TwinNames.shown(field.name), field.type, declared: declared(field.type, types))
-            return column.being(known?[place], types)
+            return column.withOrigin(known?[place], types)
         }
     }
 
     /// The same with an origin and a declared type.
-    package func being(_ analyzed: AnalyzedColumn?, _ types: [TypeDefinition] = []) -> ResultColumn {
+    package func withOrigin(_ analyzed: AnalyzedColumn?, _ types: [TypeDefinition] = []) -> ResultColumn {
         guard let analyzed else { return self }
         let own = analyzed.type.flatMap { own in
             let isLabel = types.contains { $0.id.rawValue == own.oid && !$0.labels.isEmpty && (type == .varchar || type == $0.storedType) }

@@ -63,7 +63,10 @@ final class CombinedPlan: Sendable {
             case .change(let plan): plan.returned
             }
         // The main statement has seen the changes' rows, and not their tables.
-        columns = own.map { own in analyzed?.count == own.count ? zip(own, analyzed ?? []).map { $0.name == $1.name ? $0.being($1) : $0 } : own }
+        columns = own.map { own in
+            analyzed?.count == own.count
+                ? zip(own, analyzed ?? []).map { $0.name == $1.name ? $0.withOrigin($1) : $0 } : own
+        }
     }
 }
 

@@ -44,7 +44,9 @@ package struct WrittenHandler: StatementWork {
         guard !returned.isEmpty else { return [] }
         guard returned.allSatisfy({ PointLayout.holds(table.columns[$0.place].type) }) else { return nil }
         let origin = context.planner.namespace.relation(schema: table.schema, name: table.name)?.columns
-        return returned.map { label, place in ResultColumn(label, table.columns[place].type).being(origin?.dropFirst(place).first) }
+        return returned.map { label, place in
+            ResultColumn(label, table.columns[place].type).withOrigin(origin?.dropFirst(place).first)
+        }
     }
 
     package func write(_ statement: WrittenStatement) async throws(LeibrixError) -> SQLExecution {

@@ -28,10 +28,10 @@ struct QueryResumer {
     {
         let outer = session.calls.withLock { exchange(&$0, with: CalledFunctions()) }
         var replay = Replay()
-        var sight: TableTransaction.Sight?
+        var snapshot: TableTransaction.StatementSnapshot?
         var view: TableTransaction.KeptView?
         defer {
-            sight?.end()
+            snapshot?.end()
             replay.end()
             session.calls.withLock { calls in
                 let notices = exchange(&calls, with: outer).notices
@@ -46,8 +46,8 @@ struct QueryResumer {
                 calls.begin()
             }
             do throws(LeibrixError) {
-                sight?.isScanned = true
-                defer { sight?.isScanned = false }
+                snapshot?.isScanned = true
+                defer { snapshot?.isScanned = false }
                 return try await start()
             } catch {
                 switch takeSuspension() {
@@ -56,8 +56,8 @@ struct QueryResumer {
                     guard replay.rewind() else { continue }
                     (furthest, idleRuns) = taken > furthest ? (taken, 0) : (furthest, idleRuns + 1)
                     guard idleRuns < Self.idleRunsMax else { throw Self.changingArguments }
-                    sight = sight ?? session.tables?.keepSight()
-                    if view == nil, wanted.contains(where: isOfFunction) { view = try keepView(sight) }
+                    snapshot = snapshot ?? session.tables?.keepStatementSnapshot()
+                    if view == nil, wanted.contains(where: isOfFunction) { view = try keepView(snapshot) }
                     try await session.answer(wanted, at: view, control)
                 case .advisoryLock(let request)?:
                     // The next run must call the lock functions again, to find the locks that are carried over.
@@ -74,13 +74,15 @@ struct QueryResumer {
     }
 
     /// What the query sees, before any of its functions has written.
-    private func keepView(_ sight: TableTransaction.Sight?) throws(LeibrixError) -> TableTransaction.KeptView {
+    private func keepView(_ snapshot: TableTransaction.StatementSnapshot?) throws(LeibrixError)
+        -> TableTransaction.KeptView
+    {
         if let outer = session.nesting.callerView { return outer }
-        guard hasSnapshot, let sight, let tables = session.tables else {
+        guard hasSnapshot, let snapshot, let tables = session.tables else {
             return TableTransaction.KeptView(try session.tablesForStatement())
         }
-        sight.isScanned = true
-        defer { sight.isScanned = false }
+        snapshot.isScanned = true
+        defer { snapshot.isScanned = false }
         return TableTransaction.KeptView(tables)
     }
 

@@ -1,5 +1,5 @@
 // Statements that were seen before. A text as it was sent is looked up first; then the text without its constants, whose plan takes
-// them as parameters. Such a plan is made at the second sight of a shape, and used only where an index answers and the columns are
+// them as parameters. Such a plan is made when a shape comes for the second time, and used only where an index answers and the columns are
 // those of the text as it was sent: numbers as PostgreSQL types them there, strings as the engine finds them wanted.
 internal import Base
 internal import Columnar
@@ -8,7 +8,7 @@ internal import SQLSyntax
 
 extension SQLSession {
     /// A statement looked up: what is known, or what to keep it under.
-    struct Sight {
+    struct CacheLookup {
         var known: PreparedStatement?
         let key: StatementCache.Key
         let versions: StatementCache.Versions
@@ -19,46 +19,47 @@ extension SQLSession {
     }
 
     /// nil in a failed block, and where the transaction's own definitions decide.
-    func sight(of statement: StatementText, _ types: [DataType?]) -> Sight? {
+    func lookUpCached(_ statement: StatementText, _ types: [DataType?]) -> CacheLookup? {
         guard !transaction.isFailed, work.definitions == 0, statement.sql.utf8.count <= SessionLimits.parsedBytesMax else { return nil }
         let key = StatementCache.Key(.prepared, statement.sql, derived.profile, clientTypes: types)
-        var sight = Sight(key: key, versions: .init(relations: server.relationVersion, tables: planVersion))
-        if case (.statement(var known), let isCurrent)? = server.statements.find(key, at: sight.versions) {
+        var lookup = CacheLookup(key: key, versions: .init(relations: server.relationVersion, tables: planVersion))
+        if case (.statement(var known), let isCurrent)? = server.statements.find(key, at: lookup.versions) {
             if !isCurrent {
                 known = known.made(of: PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis))
-                keep(text: known, sight)
+                keep(text: known, lookup)
             }
             server.counters.knownTexts.add()
-            sight.known = known.renewed(statement)
-            return sight
+            lookup.known = known.renewed(statement)
+            return lookup
         }
-        sight.sharedKey = keyWithoutPolicyValues(statement.sql, types)
-        if let shared = sight.sharedKey,
-            case .statement(let known)? = server.statements.find(shared, at: sight.versions)?.value
+        lookup.sharedKey = keyWithoutPolicyValues(statement.sql, types)
+        if let shared = lookup.sharedKey,
+            case .statement(let known)? = server.statements.find(shared, at: lookup.versions)?.value
         {
             server.counters.knownTexts.add()
             let source = PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis)
-            sight.known = known.made(of: source).renewed(statement)
-            return sight
+            lookup.known = known.made(of: source).renewed(statement)
+            return lookup
         }
-        guard types.isEmpty, server.tables != nil, let lifted = lifted(statement) else { return sight }
+        guard types.isEmpty, server.tables != nil, let lifted = lifted(statement) else { return lookup }
         var shapeKey = key
         (shapeKey.phase, shapeKey.sql, shapeKey.numbers) = (.lifted, lifted.sql, lifted.literals.map(\.sizeClass))
-        sight.shapeKey = shapeKey
-        sight.lifted = lifted
-        switch server.statements.find(shapeKey, at: sight.versions)?.value {
-        case .seen: sight.isSecond = true
-        case .unliftable: sight.shapeKey = nil
+        lookup.shapeKey = shapeKey
+        lookup.lifted = lifted
+        switch server.statements.find(shapeKey, at: lookup.versions)?.value {
+        case .seen: lookup.isSecond = true
+        case .unliftable: lookup.shapeKey = nil
         case .statement(let shape):
-            sight.shapeKey = nil
+            lookup.shapeKey = nil
             guard case .point(let point)? = shape.sessionPlan, let values = Self.values(lifted.literals, shape.parameterTypes)
             else { break }
             server.counters.knownShapes.add()
             let plan = SessionPlan(.lifted(point, values, sql: statement.sql), PlanSource(sql: statement.sql, clientTypes: [], basis: derived.basis))
-            sight.known = PreparedStatement(text: statement, parameterTypes: [], outcome: shape.outcome, object: plan, declaredParameters: [:])
+            lookup.known = PreparedStatement(
+                text: statement, parameterTypes: [], outcome: shape.outcome, object: plan, declaredParameters: [:])
         default: break
         }
-        return sight
+        return lookup
     }
 
     /// A query for the engine gets its policies only as it runs, so the sessions of all customers share it.
@@ -73,28 +74,28 @@ extension SQLSession {
         return LiftedText(split.text, tokens: split.tokens[place])
     }
 
-    /// Keeps what was planned, and at the second sight of its shape plans that too.
-    func keep(_ prepared: PreparedStatement, _ sight: Sight) async {
-        guard work.definitions == 0, planVersion == sight.versions.tables, let plan = prepared.sessionPlan,
+    /// Keeps what was planned, and plans its shape too when that comes for the second time.
+    func keep(_ prepared: PreparedStatement, _ lookup: CacheLookup) async {
+        guard work.definitions == 0, planVersion == lookup.versions.tables, let plan = prepared.sessionPlan,
             plan.isForAll
         else { return }
         // Constants are not worth keeping; their shape is.
         let isWritten = if case .family(let own) = plan { own.reuse == .byShape } else { false }
-        guard let shapeKey = sight.shapeKey, let lifted = sight.lifted else {
-            return isWritten ? () : keep(text: prepared, sight)
+        guard let shapeKey = lookup.shapeKey, let lifted = lookup.lifted else {
+            return isWritten ? () : keep(text: prepared, lookup)
         }
         guard plan.isForIndex else {
-            server.statements.keep(.unliftable, for: shapeKey, at: sight.versions)
-            return keep(text: prepared, sight)
+            server.statements.keep(.unliftable, for: shapeKey, at: lookup.versions)
+            return keep(text: prepared, lookup)
         }
-        let known: StatementCache.Value = sight.isSecond ? await shape(lifted, like: prepared) ?? .unliftable : .seen
-        server.statements.keep(known, for: shapeKey, at: sight.versions)
+        let known: StatementCache.Value = lookup.isSecond ? await shape(lifted, like: prepared) ?? .unliftable : .seen
+        server.statements.keep(known, for: shapeKey, at: lookup.versions)
     }
 
-    private func keep(text prepared: PreparedStatement, _ sight: Sight) {
+    private func keep(text prepared: PreparedStatement, _ lookup: CacheLookup) {
         let plan: EnginePlan? = if case .engine(let plan)? = prepared.sessionPlan { plan } else { nil }
-        let key: StatementCache.Key? = plan == nil ? nil : sight.sharedKey
-        server.statements.keep(.statement(prepared), for: key ?? sight.key, at: sight.versions, plan: plan)
+        let key: StatementCache.Key? = plan == nil ? nil : lookup.sharedKey
+        server.statements.keep(.statement(prepared), for: key ?? lookup.key, at: lookup.versions, plan: plan)
     }
 
     private func shape(_ lifted: LiftedText, like prepared: PreparedStatement) async -> StatementCache.Value? {

@@ -33,23 +33,25 @@ extension SQLSession {
             server.counters.knownTexts.add()
             return known
         }
-        let sight = sight(of: statement, parameterTypes)
-        if let known = sight?.known {
+        let lookup = lookUpCached(statement, parameterTypes)
+        if let known = lookup?.known {
             recent?.keep(known, settings, relations: relations)
             return known
         }
         return try await guarded(statement.sql) { () async throws(LeibrixError) in
-            try await planAndKeep(statement, parameterTypes, sight)
+            try await planAndKeep(statement, parameterTypes, lookup)
         }
     }
 
     /// `prepare` in the middle of another call.
     func knownOrPlanned(_ statement: StatementText, _ types: [DataType?]) async throws(LeibrixError) -> PreparedStatement {
-        let sight = sight(of: statement, types)
-        return if let known = sight?.known { known } else { try await planAndKeep(statement, types, sight) }
+        let lookup = lookUpCached(statement, types)
+        return if let known = lookup?.known { known } else { try await planAndKeep(statement, types, lookup) }
     }
 
-    private func planAndKeep(_ statement: StatementText, _ types: [DataType?], _ sight: Sight?) async throws(LeibrixError) -> PreparedStatement {
+    private func planAndKeep(_ statement: StatementText, _ types: [DataType?], _ lookup: CacheLookup?)
+        async throws(LeibrixError) -> PreparedStatement
+    {
         let isOutermost = planning == nil
         if isOutermost { planning = PlanningMeter() }
         var measured: SessionPlan?
@@ -66,7 +68,7 @@ extension SQLSession {
         let source = PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis)
         let prepared = try await plan(parsed, statement, types).made(of: source)
         measured = prepared.object as? SessionPlan
-        if let sight { await keep(prepared, sight) }
+        if let lookup { await keep(prepared, lookup) }
         return prepared
     }
 

@@ -10,7 +10,7 @@ extension TableTransaction {
     func scannedRows(of store: TableStore, keys: [Int: KeyValues]) throws(LeibrixError) -> [RowID]? {
         let columns: Set<Int> = Set(keys.filter { $1.type.base == store.types[$0].base }.keys)
         // An index lacks the versions that had ended when it was built, so it must be older than the view.
-        let isNewest: Bool = isolation == .readCommitted && sights.isEmpty
+        let isNewest: Bool = isolation == .readCommitted && statementSnapshots.isEmpty
         let known: [IndexDefinition] = (isNewest ? current : scannedVersion).catalog.table(store.id)?.indexes ?? []
         let usable: [TableIndex] = store.indexes.filter { index in
             index.prefixLength(within: columns) > 0 && !index.isLoading.load(ordering: .acquiring)

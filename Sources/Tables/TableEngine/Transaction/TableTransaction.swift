@@ -19,7 +19,7 @@ public final class TableTransaction: @unchecked Sendable {
     private var hasSnapshot: Bool = true
     var view: ReadView
     /// Of the statements that wait for the functions they have called, the outermost first.
-    var sights: [(view: ReadView, version: CatalogVersion, isScanned: Bool)] = []
+    var statementSnapshots: [(view: ReadView, version: CatalogVersion, isScanned: Bool)] = []
     /// The statements of the functions that were called last.
     var calledCommands: Range<UInt64> = 0..<0
     /// While `readingLatest` runs: the transaction's own snapshot.
@@ -143,7 +143,7 @@ public final class TableTransaction: @unchecked Sendable {
 
     package var mayHoldLocks: Bool { number != nil }
 
-    package var canReleaseSnapshot: Bool { isolation == .readCommitted && sights.isEmpty && !hasEnded }
+    package var canReleaseSnapshot: Bool { isolation == .readCommitted && statementSnapshots.isEmpty && !hasEnded }
 
     /// Between statements, when no query of it runs: old row versions are collected as if it had ended. Its own writes
     /// and locks stay. The next statement, commit or rollback takes a snapshot again.
@@ -174,7 +174,7 @@ public final class TableTransaction: @unchecked Sendable {
     }
 
     private func move(to snapshot: UInt64) {
-        if sights.isEmpty { engine.snapshots.move(slot, to: snapshot) }
+        if statementSnapshots.isEmpty { engine.snapshots.move(slot, to: snapshot) }
         view.snapshot = snapshot
     }
 

@@ -24,9 +24,9 @@ struct RowByRowChange {
     func run(
         _ tables: TableTransaction, _ write: (ChangeStep, [Batch]) async throws(LeibrixError) -> WriteOutcome
     ) async throws(LeibrixError) -> WriteOutcome {
-        let (sight, outerInput) = (tables.keepSight(), context.work.rowInput)
+        let (snapshot, outerInput) = (tables.keepStatementSnapshot(), context.work.rowInput)
         defer {
-            sight.end()
+            snapshot.end()
             context.work.rowInput = outerInput
         }
         if case .insert(var insert) = plan.statement, case .values(let values, let range) = insert.source {
@@ -34,7 +34,7 @@ struct RowByRowChange {
                 insert.source = .values([row], range)
                 let step = try await planner.insert(
                     insert, returning: plan.returningPlan == nil ? insert.returning : nil)
-                let outcome = try await write(step, try await rows(try await query(step), sight))
+                let outcome = try await write(step, try await rows(try await query(step), snapshot))
                 if outcome != .done { return outcome }
             }
             return .done
@@ -43,11 +43,11 @@ struct RowByRowChange {
             let lower = try await query(step, "SELECT lbx_row_inputs(lbx_session()) FROM (", "\n)")
             let upper = try await query(step, "SELECT * FROM (", "\n) WHERE lbx_row_input(lbx_session()) IS NULL")
             var seen: Set<Value> = []
-            for inputs in try await rows(lower, sight) {
+            for inputs in try await rows(lower, snapshot) {
                 for row in 0..<inputs.rowCount {
                     context.work.rowInput = inputs.value(row: row, column: 0)
                     // A join may give a row twice: the first counts, and MERGE refuses the second.
-                    let computed = try await rows(upper, sight).filter {
+                    let computed = try await rows(upper, snapshot).filter {
                         !step.hasRowID || step.isOnce || seen.insert($0.value(row: 0, column: 0)).inserted
                     }
                     let outcome = try await write(step, computed)
@@ -66,9 +66,11 @@ struct RowByRowChange {
             plan.parsed, plan.clientTypes, composed: text, prefix: prefix, suffix: suffix, tag: step.plan.tag)
     }
 
-    private func rows(_ query: EnginePlan, _ sight: TableTransaction.Sight) async throws(LeibrixError) -> [Batch] {
-        sight.isScanned = true
-        defer { sight.isScanned = false }
+    private func rows(_ query: EnginePlan, _ snapshot: TableTransaction.StatementSnapshot) async throws(LeibrixError)
+        -> [Batch]
+    {
+        snapshot.isScanned = true
+        defer { snapshot.isScanned = false }
         return try await context.rows(of: query, parameters, control, exempt: [plan.table.id]).filter {
             $0.rowCount > 0
         }

@@ -3,17 +3,19 @@ package import Base
 internal import Catalog
 
 extension TableTransaction {
-    /// What a statement saw. Until its end nothing of that is collected. Sights end in the opposite order of their making.
-    package struct Sight {
+    /// What a statement saw. Until its end nothing of that is collected. Snapshots end in the opposite order of their making.
+    package struct StatementSnapshot {
         fileprivate let transaction: TableTransaction
 
         /// While it is set the engine's scans read as the statement did.
         package var isScanned: Bool {
-            get { transaction.sights.last?.isScanned == true }
-            nonmutating set { transaction.sights[transaction.sights.count - 1].isScanned = newValue }
+            get { transaction.statementSnapshots.last?.isScanned == true }
+            nonmutating set {
+                transaction.statementSnapshots[transaction.statementSnapshots.count - 1].isScanned = newValue
+            }
         }
 
-        package func end() { transaction.noteCalls(since: transaction.sights.removeLast().view.command) }
+        package func end() { transaction.noteCalls(since: transaction.statementSnapshots.removeLast().view.command) }
     }
 
     /// The number of the running statement.
@@ -26,9 +28,9 @@ extension TableTransaction {
         calledCommands = command + 1..<view.command
     }
 
-    package func keepSight() -> Sight {
-        sights.append((scannedView, scannedVersion, false))
-        return Sight(transaction: self)
+    package func keepStatementSnapshot() -> StatementSnapshot {
+        statementSnapshots.append((scannedView, scannedVersion, false))
+        return StatementSnapshot(transaction: self)
     }
 
     /// The running statement's view, for a query that starts later. Nothing that it sees is collected while it exists.
@@ -39,16 +41,16 @@ extension TableTransaction {
 
         package init(_ transaction: TableTransaction) {
             (self.transaction, view, version) = (transaction, transaction.scannedView, transaction.scannedVersion)
-            // Below all sights, where it only holds the snapshot back.
-            transaction.sights.insert((view, version, false), at: 0)
+            // Below all statement snapshots, where it only holds the snapshot back.
+            transaction.statementSnapshots.insert((view, version, false), at: 0)
         }
 
-        deinit { transaction.sights.removeFirst() }
+        deinit { transaction.statementSnapshots.removeFirst() }
 
         /// Scans that start in `body` read with this view.
         package func scanning<T>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
-            transaction.sights.append((view, version, true))
-            defer { transaction.sights.removeLast() }
+            transaction.statementSnapshots.append((view, version, true))
+            defer { transaction.statementSnapshots.removeLast() }
             return try await body()
         }
 
@@ -64,15 +66,17 @@ extension TableTransaction {
 
     /// Scans in `body` read what their own statements see, whatever view those around them keep to.
     package func scanningCurrent<T>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
-        guard sights.last?.isScanned == true else { return try await body() }
-        sights.append((view, version, false))
-        defer { sights.removeLast() }
+        guard statementSnapshots.last?.isScanned == true else { return try await body() }
+        statementSnapshots.append((view, version, false))
+        defer { statementSnapshots.removeLast() }
         return try await body()
     }
 
-    var scannedView: ReadView { sights.last.flatMap { $0.isScanned ? $0.view : nil } ?? view }
+    var scannedView: ReadView { statementSnapshots.last.flatMap { $0.isScanned ? $0.view : nil } ?? view }
 
-    var scannedVersion: CatalogVersion { sights.last.flatMap { $0.isScanned ? $0.version : nil } ?? version }
+    var scannedVersion: CatalogVersion {
+        statementSnapshots.last.flatMap { $0.isScanned ? $0.version : nil } ?? version
+    }
 
     /// Whether another transaction has rewritten a table since the view that is scanned. All rows of its new store are
     /// too young for that view, so it would read as empty.

@@ -1,7 +1,7 @@
 package import Base
 
 /// Slower readings of a query that has failed.
-package struct Caution: Hashable, Sendable {
+package struct ReplanOptions: Hashable, Sendable {
     /// Decimals are computed as numerics without a precision.
     var widens = false
     /// Subqueries compute only the rows that SQL would read.
@@ -10,7 +10,7 @@ package struct Caution: Hashable, Sendable {
     package init() {}
 
     /// The reading to try after `failed`; nil where no other would avoid the engine's error.
-    package init?(against error: LeibrixError, after failed: Caution = Caution()) {
+    package init?(against error: LeibrixError, after failed: ReplanOptions = ReplanOptions()) {
         let message = error.message
         let overflows: Bool =
             (message.hasPrefix("Overflow in") || message.hasPrefix("Casting value"))
