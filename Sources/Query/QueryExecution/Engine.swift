@@ -179,7 +179,7 @@ package final class Engine: Sendable {
         case .afterFreeingMemory:
             let hadRerun = reruns.runner.giveUpMemory()
             return !holdsExecutor && ledger.giveUpMemory() || hadRerun
-        case .replanned(let replan): request.replan = replan
+        case .withOptions(let replan): request.replan = replan
         }
         return true
     }

@@ -14,7 +14,7 @@ package struct QueryRetries: Sendable {
         /// Cached plans and results give way to a running statement. Pointless if they held nothing.
         case afterFreeingMemory
         /// With wider decimals, or with subqueries that run only for the rows that reach them.
-        case replanned(ReplanOptions)
+        case withOptions(ReplanOptions)
     }
 
     /// Others may publish a relation several times before a statement has its snapshot.
@@ -45,7 +45,7 @@ package struct QueryRetries: Sendable {
         }
         guard let next = ReplanOptions(against: error, after: replan) else { return nil }
         (replan, errorBeforeReplan) = (next, error)
-        return .replanned(replan)
+        return .withOptions(replan)
     }
 
     /// The client's error. The cautious reading may have no plan, as where a condition has an aggregate, and the error

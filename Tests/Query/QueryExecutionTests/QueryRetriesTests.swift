@@ -54,9 +54,9 @@ import Testing
         let overflow = engineError("Out of Range", "Overflow in addition of DECIMAL(38)")
         let replan = try #require(ReplanOptions(against: overflow))
         let guarded = try #require(ReplanOptions(against: overflow, after: replan))
-        #expect(retries(overflow) == [.replanned(replan), .replanned(guarded)])
+        #expect(retries(overflow) == [.withOptions(replan), .withOptions(guarded)])
         #expect(
-            retries(overflow, isRewritten: true) == [.withoutAcceleration, .replanned(replan), .replanned(guarded)])
+            retries(overflow, isRewritten: true) == [.withoutAcceleration, .withOptions(replan), .withOptions(guarded)])
         let severalRows = LeibrixError(.invalidValue, "", sqlState: "21000")
         #expect(retries(severalRows, isRewritten: true).first == .withoutAcceleration)
         let outOfMemory = LeibrixError(.memoryBudget, "")
