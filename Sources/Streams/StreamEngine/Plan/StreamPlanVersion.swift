@@ -11,8 +11,10 @@ public enum StreamPlanVersion: Int, Sendable {
     case fourth
     /// Literals are read as in a SELECT, and a constant that fails is refused.
     case fifth
+    /// Collected values share one order, keys order every type as a SELECT does, and `upper` leaves a sharp s.
+    case sixth
 
-    public static let current = fifth
+    public static let current = sixth
 
     package func isAtLeast(_ other: StreamPlanVersion) -> Bool { rawValue >= other.rawValue }
 }
