@@ -239,6 +239,12 @@ struct Binder {
     private func bindCast(_ inner: Expression, _ type: DataType, _ isTry: Bool, _ expression: Expression) throws(LeibrixError) -> Scalar {
         let scalar = try bind(inner)
         try checkZone([scalar.type, type], expression)
+        // Stored streams took such a constant for NULL, and must still start.
+        if !scope.planVersion.isAtLeast(.sixth), case .constant(.integer(let number), _) = scalar,
+            type.integerRange?.contains(number) == false
+        {
+            return .null(type)
+        }
         // Such a type has a canonical text, and only exact streams hold numerics of any size.
         let isLibrarys = type == .numeric ? !scope.isExact : scalar.type != type && (scope.needsKey(type) || scope.needsKey(scalar.type))
         // The engine's instructions read ISO 8601 alone.
