@@ -42,7 +42,11 @@ bool IsPostgresFunction(const string &name) {
 
 // Most of them refuse some value: the engine must not compute them for rows that an earlier condition has taken out.
 void Functions::Add(ScalarFunction function) {
-	function.SetFallible();
+	// These stand where a query had a column, or a function of the engine's that takes every value.
+	static const std::set<string> total = {"upper", "lbx_padded", "lbx_collated_case"};
+	if (!total.count(function.name)) {
+		function.SetFallible();
+	}
 	CacheByDictionary(function);
 	// The optimizer copies a part of a plan by binding its calls anew, to arguments that were cast already: a number would be written into JSON as
 	// a text. It leaves alone what refuses this.

@@ -8,6 +8,7 @@
 #include "../dialect.hpp"
 #include "../functions/binding.hpp"
 #include "../functions/numeric/open_type.hpp"
+#include "../passes/collations.hpp"
 #include "Plugins/DuckDBScan/scan_keys.hpp"
 #include "guards.hpp"
 #include "listed_values.hpp"
@@ -50,6 +51,15 @@ const Expression *OnlyOperand(const Expression &value) {
 	return arguments && arguments->size() == 1 ? arguments->front().get() : nullptr;
 }
 
+// lower(x) or upper(x), which a query has in the form for its collation.
+bool ChangesCase(const Expression &indexed) {
+	auto operand = IsCallOf(indexed, "lower") || IsCallOf(indexed, "upper") ? OnlyOperand(indexed) : nullptr;
+	while (operand && OnlyOperand(*operand)) {
+		operand = OnlyOperand(*operand);
+	}
+	return operand && BindingOf(*operand);
+}
+
 class KeyFinder {
 public:
 	KeyFinder(ClientContext &context, LogicalGet &get, const vector<const Expression *> &above)
@@ -62,6 +72,9 @@ public:
 			for (auto &sql : scan.entry->relation.live->derived) {
 				derived.push_back(sql.empty() ? nullptr
 				                              : BindIndexedExpression(context, sql, *scan.entry, get.table_index));
+				if (derived.back() && ChangesCase(*derived.back())) {
+					CollateIndexedExpression(context, get, derived.back());
+				}
 			}
 		}
 	}

@@ -16,6 +16,8 @@
 // statement that reads only those, since the session may run it without the engine.
 #include "collations.hpp"
 #include "../functions/types/long_lists.hpp"
+#include "../functions/types/nested_order.hpp"
+#include "case_calls.hpp"
 #include "collated_values.hpp"
 
 #include "duckdb/function/aggregate/distributive_function_utils.hpp"
@@ -53,7 +55,28 @@ public:
 		is_in_policy = was_in_policy;
 	}
 
+	// An expression over the columns of one relation.
+	void Visit(Bound &expression, idx_t table, vector<Collation> columns) {
+		tables[table] = std::move(columns);
+		Visit(expression);
+	}
+
+	// Of a plan that was visited.
+	void NameByCollations(BoundStatement &statement) {
+		const auto columns = Outputs(*statement.plan);
+		for (idx_t i = 0; i < std::min(columns.size(), statement.names.size()); i++) {
+			statement.names[i] = std::to_string(i) + ":" + NameBesideTables(columns[i]);
+		}
+	}
+
 private:
+	// Empty for what a column of an own table has anyway.
+	string NameBesideTables(const Collation &collation) const {
+		const auto &name = collation.strength == Collation::DEFAULT ? standard.name : collation.name;
+		bool is_usual = name == (database.CoversAll() ? database.Default() : Collation::BY_BYTES);
+		return collation.IsLostType() || (is_usual && collation.strength < Collation::COLUMN) ? "" : name;
+	}
+
 	void VisitOperator(LogicalOperator &op) {
 		for (auto &child : op.children) {
 			Visit(*child);
@@ -181,7 +204,9 @@ private:
 
 	void VisitGet(LogicalGet &get) {
 		if (auto scan = ScanOf(get)) {
-			return VisitScan(get, *scan);
+			tables[get.table_index] =
+				ColumnCollations(context, database, *scan, get.returned_types, get.GetColumnIds());
+			return;
 		}
 		// A function of rows, such as unnest, passes on the collation of its arguments.
 		Collation collation;
@@ -191,30 +216,6 @@ private:
 			}
 		}
 		tables[get.table_index] = vector<Collation>(get.GetColumnIds().size(), collation);
-	}
-
-	void VisitScan(LogicalGet &get, const ScanBindData &scan) {
-		bool is_source = database.Has(scan.schema, scan.name);
-		bool is_system = scan.schema == "pg_catalog" || scan.schema == "information_schema" || scan.schema == "leibrix";
-		auto catalog = is_source ? database : CollationCatalog::OfTable(context, scan.schema, scan.name);
-		Collation base;
-		if (!is_source && (is_system || !database.CoversAll())) {
-			base = {Collation::TABLE, string(Collation::BY_BYTES)};
-		}
-		vector<Collation> columns;
-		for (auto &column : get.GetColumnIds()) {
-			columns.push_back(base);
-			if (column.IsVirtualColumn()) {
-				continue;
-			}
-			auto own =
-				catalog.Of(scan.schema, scan.name, scan.entry->relation.columns->names[column.GetPrimaryIndex()]);
-			auto &type = get.returned_types[column.GetPrimaryIndex()];
-			if (!own.IsLostType() || IsTextArray(type) || (type.id() == LogicalTypeId::VARCHAR && !type.HasAlias())) {
-				columns.back().Merge(own);
-			}
-		}
-		tables[get.table_index] = std::move(columns);
 	}
 
 	void VisitSetOperation(LogicalSetOperation &op) {
@@ -389,17 +390,16 @@ private:
 	void VisitCall(Bound &expression, Collation &collation) {
 		auto &call = expression->Cast<BoundFunctionExpression>();
 		if (call.function.name == COLLATE_MARKER) {
-			if (auto name = KnownText(context, *call.children[1]).value_or(""); !name.empty()) {
-				collation = {Collation::CLAUSE, name == OF_DATABASE ? standard.name : name};
-			} else if (collation.IsLostType()) {
-				collation = {};
-			}
+			ReadMarker(call, collation);
 			auto value = std::move(call.children[0]);
 			value->SetAlias(call.GetAlias());
 			expression = std::move(value);
 		} else if (call.function.name == "greatest" || call.function.name == "least") {
 			if (call.return_type.GetAlias() == "citext") {
 				ChooseCitext(expression);
+			} else if (call.return_type.GetAlias() == "jsonb" && NeedsKeys(standard, KeyUse::CHOICE)) {
+				Fail("LBX-0002", "0A000",
+				     "the least or greatest of jsonb values cannot be chosen by a collation\nCompare them in a CASE.");
 			} else if (UseKeysOf(Places(call.children), KeyUse::CHOICE)) {
 				expression = TextOf(EngineCall(context, call.function.name, std::move(call.children)), *expression);
 			}
@@ -423,6 +423,46 @@ private:
 			}
 			CheckLostType(call.function.name, call.children, collation, call.return_type);
 			VisitNesting(call, collation);
+			PassCollation(expression, collation.strength == Collation::DEFAULT ? standard : collation);
+		}
+	}
+
+	void ReadMarker(const BoundFunctionExpression &call, Collation &collation) const {
+		auto name = KnownText(context, *call.children[1]).value_or("");
+		if (name.empty()) {
+			collation = collation.IsLostType() ? Collation() : collation;
+		} else if (name.rfind(OF_COLUMN, 0) == 0) {
+			name.erase(0, OF_COLUMN.size());
+			collation = name.empty() ? OfOwnTables(database) : Collation{Collation::COLUMN, name};
+		} else if (call.return_type.IsIntegral()) {
+			// In ORDER BY it would be a constant, and no longer a position.
+			Fail("LBX-0002", "42804", "collations are not supported by type integer\nWrite the column's expression.");
+		} else if (name == OF_DATABASE) {
+			collation = {Collation::CLAUSE, standard.name == Collation::BY_BYTES ? UNICODE_BYTES : standard.name};
+		} else {
+			collation = {Collation::CLAUSE, name};
+		}
+	}
+
+	// To a function that orders text or tells its case.
+	void PassCollation(Bound &expression, const Collation &collation) {
+		static const case_insensitive_set_t sorts = {"list_sort", "array_sort", "list_reverse_sort",
+		                                             "array_reverse_sort"};
+		auto &call = expression->Cast<BoundFunctionExpression>();
+		if (sorts.count(call.function.name) && UseKeysOf({&call.children[0]}, KeyUse::CHOICE)) {
+			expression = TextOf(EngineCall(context, call.function.name, std::move(call.children)), *expression);
+		} else if (IsRoutineCall(context, call) && !NameBesideTables(collation).empty() &&
+		           collation.strength >= Collation::COLUMN) {
+			auto name = EngineCall(context, "list_value", Arguments(BoundText(collation.name)));
+			auto &given = call.children[2];
+			given = EngineCall(context, "list_concat", Arguments(std::move(given), std::move(name)));
+		} else if (DependsOnCase(context, call, collation)) {
+			if (requires_bytes) {
+				Fail(failures::INVALID_OPTION, "42P21",
+				     "the case of text follows the collation " + collation.Locale() +
+				         "\nWrite COLLATE \"C.utf8\" to map each letter by Unicode.");
+			}
+			FollowCase(context, expression, collation);
 		}
 	}
 
@@ -585,32 +625,19 @@ private:
 		return collation.strength == Collation::DEFAULT ? standard : collation;
 	}
 
-	// Whether bytes do not decide such a comparison. Fails where nothing here may decide it.
 	bool NeedsKeys(const Collation &collation, KeyUse use) const {
-		if (collation.name.empty() || (use == KeyUse::EQUALITY && !collation.IsNondeterministic())) {
-			return false;
-		}
-		if (collation.IsLostType()) {
-			FailLostType(collation, "an order");
-		}
-		if (is_in_policy && collation.IsUnverified()) {
-			Fail("LBX-7002", "42501",
-			     "a row policy depends on a collation that does not order text as the source's does\n"
-			     "The log event collation.differs has the cure.");
-		}
-		if (collation.Locale() == Collation::BY_BYTES) {
-			return false;
-		}
-		if (requires_bytes) {
-			Fail(failures::INVALID_OPTION, "42P21",
-			     string("text is ") + (use == KeyUse::EQUALITY ? "compared" : "ordered") + " by the collation " +
-			         collation.Locale() + "\nWrite COLLATE \"C\" to order it by its bytes.");
-		}
-		return true;
+		return collating::NeedsKeys(collation, use, {is_in_policy, requires_bytes});
 	}
 
 	// Returns whether the values were replaced by their keys.
 	bool UseKeysOf(const vector<Bound *> &values, KeyUse use = KeyUse::ORDER) {
+		for (auto value : values) {
+			if (use == KeyUse::ORDER && OrdersNestedJsonb(**value) && NeedsKeys(standard, use)) {
+				auto own = Of(**value);
+				CollateNestedJsonb(context, *value, WithKeyDigest(standard.Locale()));
+				derived[value->get()] = own;
+			}
+		}
 		if (IsNestedText((*values[0])->return_type)) {
 			if (use == KeyUse::CHOICE) {
 				RefuseNestedChoice(values);
@@ -740,9 +767,29 @@ void ApplyCollations(PlannerExtensionInput &input, BoundStatement &statement) {
 	const auto database = CollationCatalog::OfDatabase(input.context);
 	CollationSurvey survey{input.context, database};
 	survey.Visit(*statement.plan);
-	if (survey.has_default || survey.has_others) {
-		CollationPlacer(survey).Visit(*statement.plan);
+	if (survey.has_default || survey.has_others || survey.wants_report) {
+		CollationPlacer placer(survey);
+		placer.Visit(*statement.plan);
+		if (survey.wants_report) {
+			placer.NameByCollations(statement);
+		}
 	}
+}
+
+void CollateIndexedExpression(ClientContext &context, LogicalGet &get, Bound &expression) {
+	const auto database = CollationCatalog::OfDatabase(context);
+	CollationSurvey survey{context, database};
+	survey.Visit(get);
+	if (!survey.has_default && !survey.has_others) {
+		return;
+	}
+	auto &scan = *ScanOf(get);
+	vector<ColumnIndex> places;
+	while (places.size() < std::min(get.returned_types.size(), scan.entry->relation.columns->names.size())) {
+		places.emplace_back(places.size());
+	}
+	CollationPlacer(survey).Visit(expression, get.table_index,
+	                              ColumnCollations(context, database, scan, get.returned_types, places));
 }
 
 } // namespace lbx

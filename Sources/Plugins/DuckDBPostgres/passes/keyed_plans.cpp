@@ -3,6 +3,7 @@
 #include "../dialect.hpp"
 #include "../functions/time/spans.hpp"
 #include "../functions/numeric/open_type.hpp"
+#include "../functions/types/nested_order.hpp"
 #include "../functions/types/ranges.hpp"
 
 #include "duckdb/common/type_visitor.hpp"
@@ -125,6 +126,46 @@ private:
 		}
 	}
 
+	// Elements that are equal without being spelled alike. The second argument is an array, or one element.
+	bool SearchByKeys(Bound &expression) {
+		auto &call = expression->Cast<BoundFunctionExpression>();
+		auto &array = call.children[0], &sought = call.children[1];
+		const auto type = array->return_type, sought_type = sought->return_type;
+		if (type.id() != LogicalTypeId::LIST || (sought_type != type && sought_type != ListType::GetChildType(type)) ||
+		    !DialectState::Of(context)->IsPostgres(context) || !PushNestedOrder(context, array)) {
+			return false;
+		}
+		PushOpen(context, array, type);
+		ExpressionBinder::PushCollation(context, sought, sought_type);
+		expression = EngineCall(context, call.function.name, std::move(call.children));
+		return true;
+	}
+
+	// The engine would sort the elements by their spelling.
+	void RefuseSortOfKeyed(const Expression &array) {
+		Bound probe = make_uniq<BoundReferenceExpression>(array.return_type, 0);
+		if (DialectState::Of(context)->IsPostgres(context) && PushNestedOrder(context, probe)) {
+			Fail("LBX-0002", "0A000",
+			     "array_sort is not supported for elements of this type\n"
+			     "Write ARRAY(SELECT unnest(…) ORDER BY 1).");
+		}
+	}
+
+	// The blanks behind a char(n) decide nothing for LIKE 'ab%', and a scan can filter by the bare column.
+	static void DropUnseenPadding(BoundFunctionExpression &call) {
+		auto &name = call.function.name;
+		if ((name != "~~" && name != "!~~" && name != "~~*" && name != "!~~*") ||
+		    !IsCallOf(*call.children[0], "lbx_padded") ||
+		    call.children[1]->GetExpressionClass() != ExpressionClass::BOUND_CONSTANT) {
+			return;
+		}
+		const auto pattern = call.children[1]->Cast<BoundConstantExpression>().value.ToString();
+		const auto last = pattern.find_last_not_of('%');
+		if (last != string::npos && last + 1 < pattern.size() && pattern[last] != ' ' && pattern[last] != '_') {
+			call.children[0] = Bound(std::move(call.children[0]->Cast<BoundFunctionExpression>().children[0]));
+		}
+	}
+
 	// The engine's functions that look for a value, or for the greatest one.
 	void KeyArguments(Bound &expression) {
 		static const case_insensitive_set_t searches = {"list_contains",
@@ -148,6 +189,13 @@ private:
 		if (name == "greatest" || name == "least") {
 			return ChooseByKey(expression, name);
 		}
+		if (searches.count(name) && call.children.size() == 2 && SearchByKeys(expression)) {
+			return;
+		}
+		if (name == "array_sort" || name == "list_sort") {
+			RefuseSortOfKeyed(*call.children[0]);
+		}
+		DropUnseenPadding(call);
 		if (call.children.empty() || !TypeVisitor::Contains(call.children[0]->return_type, IsOpen)) {
 			return;
 		}

@@ -3,6 +3,7 @@
 #include "../functions/functions.hpp"
 #include "../functions/numeric/open_type.hpp"
 #include "Plugins/DuckDBScan/walks.hpp"
+#include "tile_counts.hpp"
 #include "unnesting.hpp"
 
 #include "duckdb/main/config.hpp"
@@ -151,6 +152,7 @@ void PlanCorrelatedSubqueries(PlannerExtensionInput &input, BoundStatement &stat
 	if (statement.plan && DialectState::Of(input.context)->IsPostgres(input.context)) {
 		InlineSortedItems(statement.plan);
 		UseKeys(input.binder, *statement.plan);
+		FixTileCounts(input.binder, *statement.plan);
 		PrepareSubqueries(input, *statement.plan);
 	}
 }

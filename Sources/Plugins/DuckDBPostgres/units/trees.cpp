@@ -28,6 +28,7 @@
 #include "../rewrites/hidden_tables.cpp"
 #include "../passes/missed_keys.cpp"
 #include "../passes/outer_values.cpp"
+#include "../passes/tile_counts.cpp"
 #include "../rewrites/outer_windows.cpp"
 #include "../passes/unnesting.cpp"
 #include "../rewrites/outer_joins.cpp"

@@ -16,6 +16,9 @@ public:
 
 namespace lbx {
 
+// The engine gives it a capital, and the C library does not.
+constexpr int32_t SHARP_S = 0xDF;
+
 // Whether the character that begins at a byte is a letter or a digit.
 bool IsWord(std::string_view text, idx_t byte);
 

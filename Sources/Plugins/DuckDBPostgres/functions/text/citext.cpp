@@ -30,9 +30,13 @@ bool PushCitext(ClientContext &context, Bound &source, const LogicalType &type) 
 	return true;
 }
 
-// The analyzer has cast a quoted literal or a parameter beside a citext to one.
+// The analyzer has cast a parameter beside a citext to one. It does not see the literals of an expression that is
+// stored with a table. A literal that was cast to text is inside a call.
 static bool AreCitexts(FunctionBindExpressionInput &input) {
-	return IsCitext(input.children[0]) && IsCitext(input.children[1]);
+	auto is_literal = [](const Bound &text) { return text->GetExpressionClass() == ExpressionClass::BOUND_CONSTANT; };
+	auto &first = input.children[0], &second = input.children[1];
+	return IsCitext(first) ? IsCitext(second) || is_literal(Uncast(second))
+	                       : IsCitext(second) && is_literal(Uncast(first));
 }
 
 Bound BindCaselessPosition(FunctionBindExpressionInput &input) {

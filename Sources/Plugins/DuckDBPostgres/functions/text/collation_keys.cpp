@@ -6,6 +6,9 @@
 #include "collation_keys.hpp"
 #include "../binding.hpp"
 #include "../rows.hpp"
+#include "collated_case.hpp"
+#include "icu_library.hpp"
+#include "strcoll_keys.hpp"
 
 #include "Plugins/DuckDBScan/engine.hpp"
 
@@ -13,7 +16,6 @@
 
 #include <clocale>
 #include <cstring>
-#include <dlfcn.h>
 #include <mutex>
 
 namespace lbx {
@@ -30,7 +32,7 @@ public:
 	virtual string KeyOf(std::string_view text) const = 0;
 
 	string Digest() const {
-		const auto key = KeyOf("09 -_.,@ aAbBmMzZ éñøßłž αω бя א ع क あア 中 한 😀");
+		const auto key = KeyOf("09 -_.,@ 12aAbBmMzZ éñøßłž αω бя א ع क あア 中 한 😀");
 		return StringUtil::Format("%x", int64_t(Hash(key.data(), key.size()) >> 32));
 	}
 };
@@ -50,56 +52,11 @@ public:
 	LibcCollator(const LibcCollator &) = delete;
 	~LibcCollator() override { freelocale(locale); }
 
-	string KeyOf(std::string_view text) const override {
-		const string terminated(text);
-		string key(8 * text.size() + 16, '\0');
-		auto length = strxfrm_l(key.data(), terminated.c_str(), key.size(), locale);
-		if (length >= key.size()) {
-			key.resize(length + 1);
-			strxfrm_l(key.data(), terminated.c_str(), key.size(), locale);
-		}
-		key.resize(length + 1);
-		return key;
-	}
+	string KeyOf(std::string_view text) const override { return keys.Of(text); }
 
 private:
 	const locale_t locale;
-};
-
-// The machine's ICU, whose symbols end in its version. It is loaded on first use, so that only those need it whose
-// source uses it. DuckDB's own copy takes no options, such as the order of numbers.
-struct IcuLibrary {
-	static constexpr int OLDEST = 60;
-	static constexpr int NEWEST = 99;
-
-	IcuLibrary() {
-		for (int version = NEWEST; version >= OLDEST; version--) {
-			auto handle = dlopen(("libicui18n.so." + std::to_string(version)).c_str(), RTLD_NOW | RTLD_LOCAL);
-			auto find = [&](auto &function, const string &name) {
-				auto symbol = dlsym(handle, (name + "_" + std::to_string(version)).c_str());
-				function = reinterpret_cast<std::remove_reference_t<decltype(function)>>(symbol);
-				return symbol != nullptr;
-			};
-			if (handle && find(open, "ucol_open") && find(close, "ucol_close") && find(sort_key, "ucol_getSortKey") &&
-			    find(decode, "u_strFromUTF8Lenient")) {
-				is_loaded = true;
-				return;
-			}
-		}
-	}
-
-	static const IcuLibrary &Get() {
-		static const IcuLibrary library;
-		return library;
-	}
-
-	bool is_loaded = false;
-	// A status above zero is an error.
-	void *(*open)(const char *locale, int *status) = nullptr;
-	void (*close)(void *collator) = nullptr;
-	int32_t (*sort_key)(const void *collator, const char16_t *text, int32_t length, char *key, int32_t room) = nullptr;
-	char16_t *(*decode)(char16_t *wide, int32_t room, int32_t *length, const char *text, int32_t bytes,
-	                    int *status) = nullptr;
+	const StrcollKeys keys{locale};
 };
 
 class IcuCollator final : public Collator {
@@ -333,12 +290,15 @@ void AddCollationKeys(Functions &functions) {
 	functions.Add(EachElement(COLLATED_TEXTS, {LogicalType::LIST(key)}, TEXT,
 	                          [](const string &bytes, const Row &) { return Value(string(TextOfKey(bytes))); }));
 	functions.Add(NestedKeys());
+	AddCollatedCase(functions);
 	auto marker = PortableMarker(COLLATE_MARKER);
 	marker.arguments.push_back(TEXT);
 	marker.SetFunctionCallback(
 		[](DataChunk &input, ExpressionState &, Vector &result) { result.Reference(input.data[0]); });
 	functions.Add(marker);
-	functions.Add(Each(BYTE_ORDER_MARKER, {}, LogicalType::BOOLEAN, [](const Row &) { return true; }));
+	for (auto name : {BYTE_ORDER_MARKER, REPORT_MARKER}) {
+		functions.Add(Each(name, {}, LogicalType::BOOLEAN, [](const Row &) { return true; }));
+	}
 }
 
 } // namespace lbx

@@ -25,6 +25,9 @@ constexpr const char *COLLATE_MARKER = "lbx_collate";
 constexpr std::string_view COLLATE_PREFIX = "lbx:";
 // A statement that calls lbx_require_byte_order() fails if it orders text by a collation.
 constexpr const char *BYTE_ORDER_MARKER = "lbx_require_byte_order";
+// One that calls lbx_report_collations() has "place:collation" as the name of each column, with no collation for the
+// default of the database's own tables.
+constexpr const char *REPORT_MARKER = "lbx_report_collations";
 
 string CollationKey(std::string_view text, std::string_view collation);
 // The name with a digest of this machine's keys, as in "icu:de#5f3a". Keys differ between versions of a library even

@@ -51,6 +51,11 @@ std::optional<string> RegexOfList(ClientContext &context, const Expression &patt
 			return std::nullopt;
 		}
 		auto &written = StringValue::Get(element);
+		// How these letters are lowered depends on the collation.
+		auto is_of_locale = [](char byte) { return byte == 'I' || (byte & 0x80); };
+		if (ignores_case && std::any_of(written.begin(), written.end(), is_of_locale)) {
+			return std::nullopt;
+		}
 		auto pattern = ignores_case ? KnownText(context, *InLowerCase(context, BoundText(written))) : written;
 		auto regex = pattern ? RegexOfLike(*pattern) : std::nullopt;
 		if (!regex) {

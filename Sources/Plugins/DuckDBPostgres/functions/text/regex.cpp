@@ -51,8 +51,7 @@ const Pattern &Pattern::Of(std::string_view pattern, const RegexFlags &flags) {
 Pattern::Pattern(std::string_view pattern, const RegexFlags &flags) {
 	auto translated = WrittenRegex(pattern, flags);
 	written = std::move(translated.text);
-	auto has = [&](const char *part) { return written.find(part) != string::npos; };
-	wants_longest = has("|") && !has("*?") && !has("+?") && !has("??") && !has("}?");
+	preference = translated.preference;
 	needs_second = translated.needs_second || IsLargeRegex(written);
 	if (!needs_second) {
 		// An invalid pattern matches nothing, not even the empty alternative that is added here. PCRE2 says what is wrong, or takes it.
@@ -67,7 +66,7 @@ Pattern::Pattern(std::string_view pattern, const RegexFlags &flags) {
 
 std::optional<idx_t> Pattern::GroupsForEngine() const {
 	duckdb_re2::Match match;
-	if (needs_second || wants_longest ||
+	if (needs_second || preference != Preference::FIRST ||
 	    !duckdb_re2::RegexMatch(string(), match, duckdb_re2::Regex("(?:" + written + ")|"))) {
 		return std::nullopt;
 	}
@@ -80,7 +79,9 @@ void Pattern::CompileSecond() const {
 	}
 	int error = 0;
 	size_t place = 0;
-	constexpr uint32_t options = PCRE2_UTF | PCRE2_DOLLAR_ENDONLY | PCRE2_NEVER_BACKSLASH_C;
+	// A quantifier that was made possessive would hide the shorter matches.
+	const uint32_t options = PCRE2_UTF | PCRE2_DOLLAR_ENDONLY | PCRE2_NEVER_BACKSLASH_C |
+	                         (preference == Preference::SHORTEST ? PCRE2_NO_AUTO_POSSESS : 0);
 	second.reset(pcre2_compile_8(reinterpret_cast<PCRE2_SPTR8>(written.data()), written.size(), options, &error, &place, nullptr));
 	if (!second) {
 		unsigned char message[200];
@@ -119,15 +120,17 @@ idx_t AfterEmpty(std::string_view text, idx_t at) {
 
 static thread_local SecondEngine second_engine;
 
-int64_t Pattern::LongestEnd(std::string_view text, idx_t begin) const {
-	if (!wants_longest) {
+int64_t Pattern::PreferredEnd(std::string_view text, idx_t begin) const {
+	if (preference == Preference::FIRST || preference == Preference::UNKNOWN) {
 		return -1;
 	}
 	CompileSecond();
 	static thread_local std::unique_ptr<pcre2_match_data_8, void (*)(pcre2_match_data_8 *)> data(pcre2_match_data_create_8(1, nullptr), pcre2_match_data_free_8);
 	int states[1024];
-	auto count = pcre2_dfa_match_8(second.get(), reinterpret_cast<PCRE2_SPTR8>(text.data()), text.size(), begin, PCRE2_NO_UTF_CHECK | PCRE2_ANCHORED, data.get(),
-	                               second_engine.context, states, std::size(states));
+	const uint32_t options =
+		PCRE2_NO_UTF_CHECK | PCRE2_ANCHORED | (preference == Preference::SHORTEST ? PCRE2_DFA_SHORTEST : 0);
+	auto count = pcre2_dfa_match_8(second.get(), reinterpret_cast<PCRE2_SPTR8>(text.data()), text.size(), begin,
+	                               options, data.get(), second_engine.context, states, std::size(states));
 	return count < 0 ? -1 : static_cast<int64_t>(pcre2_get_ovector_pointer_8(data.get())[1]);
 }
 
@@ -148,8 +151,9 @@ vector<Match> Pattern::FindSecond(std::string_view text, idx_t from, idx_t count
 			Fail("LBX-3006", "54001", "regular expression is too complex for this text\nRepeat fewer parts that can match the same characters.");
 		}
 		auto places = pcre2_get_ovector_pointer_8(data.get());
-		if (auto end = LongestEnd(text, places[0]); end > static_cast<int64_t>(places[1])) {
-			// The groups of the longest match. One that looks behind its end is not found again; then the first one stays.
+		if (auto end = PreferredEnd(text, places[0]); end >= 0 && end != static_cast<int64_t>(places[1])) {
+			// The groups of the preferred match. One that looks behind its end is not found again; then the first one
+			// stays.
 			auto match = [&](idx_t size, idx_t begin, uint32_t options) {
 				return pcre2_match_8(second.get(), reinterpret_cast<PCRE2_SPTR8>(text.data()), size, begin, PCRE2_NO_UTF_CHECK | PCRE2_ANCHORED | options, data.get(),
 				                     engine.context);
@@ -187,17 +191,26 @@ static std::optional<Match> SpansOf(duckdb_re2::Match &found) {
 }
 
 vector<Match> Pattern::Find(std::string_view text, idx_t from, idx_t count_max) const {
+	if (preference == Preference::UNKNOWN) {
+		Fail("LBX-0002", "0A000",
+		     "a regular expression with a back reference cannot choose among matches of different lengths\n"
+		     "Anchor it with ^ and $, or leave out its alternatives and lazy quantifiers.");
+	}
 	if (needs_second) {
 		return FindSecond(text, from, count_max);
 	}
+	auto prefers_other = [&](const Span &span) {
+		const auto end = PreferredEnd(text, span.begin);
+		return end >= 0 && end != span.end;
+	};
 	vector<Match> matches;
 	duckdb_re2::Match found;
 	for (idx_t at = 0; matches.size() < count_max && SearchFrom(text, at, found, *first); at = matches.back()[0].end) {
 		CheckRunningCall(BytesOfMatches(matches));
 		auto match = SpansOf(found);
 		// Matches that begin earlier may hide others, which only the second engine can begin behind them. The first one misses an empty match at the end.
-		if (!match || (count_max > 1 && (*match)[0].begin == (*match)[0].end) || (*match)[0].begin < static_cast<int64_t>(from) ||
-		    LongestEnd(text, (*match)[0].begin) > (*match)[0].end) {
+		if (!match || (count_max > 1 && (*match)[0].begin == (*match)[0].end) ||
+		    (*match)[0].begin < static_cast<int64_t>(from) || prefers_other((*match)[0])) {
 			return FindSecond(text, from, count_max);
 		}
 		matches.push_back(std::move(*match));

@@ -36,6 +36,10 @@ struct Span {
 // The whole match, then its groups.
 using Match = vector<Span>;
 
+// Which of the matches that begin at one place PostgreSQL takes. Both engines take the first that they find, and FIRST
+// says that this is the same. UNKNOWN is for a pattern with back references, of which they can find no other.
+enum class Preference : uint8_t { FIRST, LONGEST, SHORTEST, UNKNOWN };
+
 class Pattern {
 public:
 	// Compiled patterns are kept a thread, so the reference is valid until the thread asks for another one. Throws 2201B.
@@ -55,8 +59,8 @@ private:
 	Pattern(std::string_view pattern, const RegexFlags &flags);
 	void CompileSecond() const;
 	vector<Match> FindSecond(std::string_view text, idx_t from, idx_t count_max) const;
-	// Where the longest match that begins at a byte ends; -1 where that is not asked, or cannot be told.
-	int64_t LongestEnd(std::string_view text, idx_t begin) const;
+	// Where the preferred match that begins at a byte ends; -1 where that is the first, or cannot be told.
+	int64_t PreferredEnd(std::string_view text, idx_t begin) const;
 
 	struct Free {
 		void operator()(pcre2_code_8 *code) const;
@@ -65,8 +69,7 @@ private:
 	static const string nothing;
 	string written; // in the syntax that both engines share
 	bool needs_second = false;
-	// Both engines take the first alternative that matches, and PostgreSQL the longest, unless something asks for the shortest.
-	bool wants_longest = false;
+	Preference preference = Preference::FIRST;
 	std::optional<duckdb_re2::Regex> first;
 	mutable std::unique_ptr<pcre2_code_8, Free> second;
 };

@@ -1,6 +1,7 @@
 // A pattern is read once from the left. Letters, digits and blanks have PostgreSQL's extent, which is Unicode's; \b is a backspace there, and
 // the ends of words are \m, \M and \y.
 #include "regex_syntax.hpp"
+#include "regex_preference.hpp"
 
 #include <cctype>
 
@@ -33,7 +34,8 @@ public:
 			}
 		}
 		auto options = string(flags.dot_all ? "s" : "") + (flags.has_lines ? "m" : "") + (flags.ignores_case ? "i" : "-i");
-		return {"(?" + options + ")" + result, needs_second};
+		bool ends_at_end = !flags.has_lines && last_anchor + 1 == pattern.size();
+		return {"(?" + options + ")" + result, needs_second, preference.Result(ends_at_end)};
 	}
 
 private:
@@ -65,8 +67,10 @@ private:
 		auto letter = pattern[at];
 		if (letter == '\\') {
 			at++;
+			preference.Atom();
 			ReadEscape();
 		} else if (letter == '[') {
+			preference.Atom();
 			ReadBracket();
 		} else if (letter == '(' && pattern.substr(at, 2) == "(?") {
 			ReadGroup();
@@ -74,9 +78,43 @@ private:
 			at++;
 		} else if (flags.is_extended && letter == '#') {
 			at = std::min(pattern.find('\n', at), pattern.size());
-		} else {
+		} else if (!ReadQuantifier()) {
+			NotePlain(letter);
 			result += letter;
 			at++;
+		}
+	}
+
+	bool ReadQuantifier() {
+		auto end = at;
+		if (pattern[at] == '{') {
+			end = pattern.find_first_not_of("0123456789,", at + 1);
+			if (end == std::string_view::npos || end == at + 1 || pattern[end] != '}') {
+				return false;
+			}
+		} else if (pattern[at] != '*' && pattern[at] != '+' && pattern[at] != '?') {
+			return false;
+		}
+		const bool is_lazy = pattern.substr(end + 1, 1) == "?";
+		const auto quantifier = pattern.substr(at, end + 1 + is_lazy - at);
+		if (quantifier[0] != '{' || quantifier.find(',') != std::string_view::npos) {
+			preference.Quantifier(is_lazy);
+		}
+		result += quantifier;
+		at += quantifier.size();
+		return true;
+	}
+
+	void NotePlain(char letter) {
+		if (letter == '(') {
+			preference.Open(false);
+		} else if (letter == ')') {
+			preference.Close();
+		} else if (letter == '|') {
+			preference.Alternative();
+		} else {
+			last_anchor = letter == '$' ? at : last_anchor;
+			preference.Atom();
 		}
 	}
 
@@ -84,6 +122,7 @@ private:
 		for (auto opening : {"(?:", "(?=", "(?!", "(?<=", "(?<!"}) {
 			if (pattern.substr(at, strlen(opening)) == opening) {
 				needs_second = needs_second || opening[2] != ':';
+				preference.Open(opening[2] != ':');
 				result += opening;
 				at += strlen(opening);
 				return;
@@ -170,6 +209,7 @@ private:
 			needs_second = true;
 		} else if (letter >= '1' && letter <= '9') {
 			result += string("\\g{") + letter + "}";
+			preference.BackReference();
 			needs_second = true;
 		} else if (!ReadCharacter(letter)) {
 			FailPattern("invalid escape \\ sequence");
@@ -251,6 +291,9 @@ private:
 	idx_t at = 0;
 	string result;
 	bool needs_second = false;
+	PreferenceReader preference;
+	// The place of the last $.
+	idx_t last_anchor = pattern.size();
 };
 
 } // namespace

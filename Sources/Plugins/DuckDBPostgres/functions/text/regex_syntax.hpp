@@ -7,6 +7,7 @@ namespace lbx {
 struct RegexText {
 	string text;
 	bool needs_second = false; // RE2 cannot do it
+	Preference preference = Preference::FIRST;
 };
 
 RegexText WrittenRegex(std::string_view pattern, RegexFlags flags);

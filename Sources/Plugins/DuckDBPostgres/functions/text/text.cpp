@@ -5,6 +5,7 @@
 #include "citext.hpp"
 #include "../rows.hpp"
 #include "../running_call.hpp"
+#include "../types/ranges.hpp"
 
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/common/extension_type_info.hpp"
@@ -59,6 +60,43 @@ bool IsWord(std::string_view text, idx_t byte) {
 }
 
 // The first character of each word in upper case, the others in lower case.
+static int32_t Capital(int32_t letter) {
+	return letter == SHARP_S ? letter : Utf8Proc::CodepointToUpper(letter);
+}
+
+static string InCapitals(const Row &row) {
+	auto text = row.Text(0);
+	string result;
+	int size = 0;
+	for (idx_t at = 0; at < text.size(); at += size) {
+		char bytes[4];
+		int length = 0;
+		Utf8Proc::CodepointToUtf8(Capital(Utf8Proc::UTF8ToCodepoint(text.data() + at, size)), length, bytes);
+		result.append(bytes, length);
+	}
+	return result;
+}
+
+// The engine's own function answers for ranges, and for texts without a sharp s.
+static ScalarFunction Upper(ClientContext &context) {
+	auto &entry = Catalog::GetEntry<ScalarFunctionCatalogEntry>(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, "upper");
+	auto general = entry.functions.GetFunctionByOffset(0).GetFunctionCallback();
+	ScalarFunction upper("upper", {TEXT}, TEXT, [general](DataChunk &input, ExpressionState &state, Vector &result) {
+		for (Row row(input); row.row < input.size(); row.row++) {
+			if (!row.IsNull(0) && row.Text(0).find("ß") != std::string_view::npos) {
+				return RunRows(input, result, InCapitals, false, &state);
+			}
+		}
+		general(input, state, result);
+	});
+	upper.SetBindExpressionCallback([](FunctionBindExpressionInput &input) -> Bound {
+		auto &given = Uncast(input.children[0]);
+		return RangeKind::Of(given->return_type) ? EngineCall(input.context, "upper", Arguments(std::move(given)))
+		                                         : nullptr;
+	});
+	return upper;
+}
+
 static string Capitalised(const Row &row) {
 	auto text = row.Text(0);
 	string result;
@@ -68,7 +106,7 @@ static string Capitalised(const Row &row) {
 		int size = 0;
 		auto codepoint = Utf8Proc::UTF8ToCodepoint(text.data() + byte, size);
 		bool is_word = IsWord(text, byte);
-		auto changed = is_word ? (begins ? Utf8Proc::CodepointToUpper(codepoint) : Utf8Proc::CodepointToLower(codepoint)) : codepoint;
+		auto changed = is_word ? (begins ? Capital(codepoint) : Utf8Proc::CodepointToLower(codepoint)) : codepoint;
 		char bytes[4];
 		int length = 0;
 		Utf8Proc::CodepointToUtf8(changed, length, bytes);
@@ -368,6 +406,9 @@ static void AddVoids(Functions &functions) {
 
 void AddText(ClientContext &context, Functions &functions) {
 	CountByWords(context);
+	functions.Add(Upper(context));
+	// The analyzer restores the blanks of a char(n) with it.
+	functions.Add(Each("lbx_padded", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, false); }));
 	functions.Add(Each("initcap", {TEXT}, TEXT, Capitalised));
 	functions.Add(Each("to_hex", {INT4}, TEXT, [](const Row &row) { return Hexadecimal(static_cast<uint32_t>(row.Get<int32_t>(0))); }));
 	functions.Add(Each("to_hex", {INT8}, TEXT, [](const Row &row) { return Hexadecimal(row.Get<int64_t>(0)); }));

@@ -6,6 +6,7 @@
 #include "../text/collation_keys.hpp"
 #include "../time/spans.hpp"
 #include "../json/json.hpp"
+#include "nested_order.hpp"
 #include "network.hpp"
 #include "../numeric/open_type.hpp"
 #include "ranges.hpp"
@@ -175,6 +176,20 @@ void AddExtremes(Functions &functions, const LogicalType &type) {
 	}
 }
 
+// Bytes that are equal, and sort, as the values do: what streams group and order by. The checkpoints of older streams
+// hold keys that were made of the text of a text search type, and of the spelling of the parts of a row or an array.
+template <bool IS_OF_OLDER_STREAMS>
+static Bound SortKey(FunctionBindExpressionInput &input) {
+	auto value = std::move(input.children[0]);
+	const auto type = value->return_type;
+	if (IS_OF_OLDER_STREAMS && (IsSearchType(type) || type.IsNested() || type.id() == LogicalTypeId::BIT)) {
+		PushOpen(input.context, value, type);
+	} else {
+		ExpressionBinder::PushCollation(input.context, value, type);
+	}
+	return EngineCall(input.context, "create_sort_key", Arguments(std::move(value), BoundText("ASC NULLS LAST")));
+}
+
 void AddOrders(ClientContext &context, Functions &functions) {
 	functions.Add(Each("lbx_jsonb_key", {JsonbType()}, LogicalType::BLOB, [](const Row &row) { return KeyOf(row.Text(0)); }));
 	functions.Add(Each(COLLATED_JSONB_KEY, {JsonbType(), TEXT}, LogicalType::BLOB,
@@ -186,19 +201,13 @@ void AddOrders(ClientContext &context, Functions &functions) {
 		if (!PushJsonb(input.context, value, type, CollationType::ALL_COLLATIONS) && !PushNetwork(input.context, value, type) && !PushRange(input.context, value, type) &&
 		    !PushCitext(input.context, value, type)) {
 			PushOpen(input.context, value, type);
+			PushNestedOrder(input.context, value);
 		}
 		return value;
 	});
 	functions.Add(distinct);
-	// Bytes that are equal, and sort, as the values do: what streams group and order by.
-	functions.Add(Planned("lbx_order_key", 1, [](FunctionBindExpressionInput &input) {
-		auto value = std::move(input.children[0]);
-		// Checkpoints hold the keys of text search types as they were made of the text.
-		if (!IsSearchType(value->return_type)) {
-			ExpressionBinder::PushCollation(input.context, value, LogicalType(value->return_type));
-		}
-		return EngineCall(input.context, "create_sort_key", Arguments(std::move(value), BoundText("ASC NULLS LAST")));
-	}));
+	functions.Add(Planned("lbx_sort_key", 1, SortKey<false>));
+	functions.Add(Planned("lbx_order_key", 1, SortKey<true>));
 	AddSearchOrder(context, functions);
 	CollationBinding::Get(context).RegisterCollation(CollationCallback(PushJsonb));
 	CollationBinding::Get(context).RegisterCollation(CollationCallback(TrimBesideChar));
@@ -206,6 +215,7 @@ void AddOrders(ClientContext &context, Functions &functions) {
 		CollationCallback([](ClientContext &context, Bound &source, const LogicalType &type, CollationType) { return PushNetwork(context, source, type); }));
 	CollationBinding::Get(context).RegisterCollation(
 		CollationCallback([](ClientContext &context, Bound &source, const LogicalType &type, CollationType) { return PushOpen(context, source, type); }));
+	AddNestedOrder(context, functions);
 	functions.Add(Each("lbx_span", {LogicalType::INTERVAL}, LogicalType::HUGEINT, [](const Row &row) {
 		auto span = SpanOf(row.Get<interval_t>(0));
 		return hugeint_t(static_cast<int64_t>(span >> 64), static_cast<uint64_t>(span));

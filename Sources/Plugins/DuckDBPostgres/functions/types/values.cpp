@@ -635,6 +635,10 @@ static unique_ptr<FunctionData> BindText(ClientContext &context, ScalarFunction 
 	if (is_ours || id == LogicalTypeId::MAP) {
 		return Bind<Shown>(context, function, arguments);
 	}
+	// Beside the text of a character(n), trailing blanks count.
+	if (CharType::LengthOf(type)) {
+		function.SetCollationHandling(FunctionCollationHandling::IGNORE_COLLATIONS);
+	}
 	function.arguments[0] = LogicalType::VARCHAR;
 	function.SetFunctionCallback(ScalarFunction::NopFunction);
 	return nullptr;
