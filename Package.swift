@@ -229,6 +229,7 @@ let rooms: [Room] = [
         "Scheduling",
     ]),
     Room(4, "SQL/SessionProcedures", uses: [
+        "Collations",
         "Analyzer", "Base", "Catalog", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "SessionCore", "TableEngine",
     ]),
     Room(4, "SQL/SessionChanges", uses: [

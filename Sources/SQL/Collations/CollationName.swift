@@ -4,6 +4,8 @@ package import Base
 /// marks that may precede a name are read by the engine's pass `collations`.
 package enum CollationName {
     package static let bytes: String = "C"
+    /// The same order. Where a column or a clause names `bytes`, only the letters of ASCII have a case, and here all.
+    static let unicodeBytes: String = "libc:C.UTF-8"
     /// It may order otherwise than the source's, so no policy may rely on it.
     static let unverified: String = "?"
     /// Texts whose keys are equal are equal.
@@ -19,18 +21,53 @@ package enum CollationName {
     /// A longer name would be cut in a COLLATE clause.
     static let lengthMax: Int = 63 - clausePrefix.utf8.count
 
-    private static let byteOrders: Set<String> = ["C", "POSIX", "ucs_basic", "C.UTF-8", "C.utf8"]
+    static let byteOrders: Set<String> = ["C", "POSIX", "ucs_basic"]
     private static let icuSuffix: String = "-x-icu"
 
-    /// One that PostgreSQL has for a locale of its machine, such as `en_US.utf8` or `de-x-icu`. `en_US` is not among
-    /// them, since in an expression it is the engine's own.
+    /// One that PostgreSQL has for a locale of its machine, such as `en_US`, `en_US.utf8` or `de-x-icu`.
     package static func ofClause(_ name: String) -> String? {
         if byteOrders.contains(name) { return bytes }
-        if name.hasSuffix(icuSuffix) { return ofICU(String(name.dropLast(icuSuffix.count))) }
-        return name.contains(".") ? ofLibc(name) : nil
+        if name == "C.UTF-8" || name == "C.utf8" { return unicodeBytes }
+        return name.hasSuffix(icuSuffix) ? ofICU(String(name.dropLast(icuSuffix.count))) : ofLibc(name)
     }
 
-    package static func ofColumn(_ name: String) -> String? { ofClause(name) ?? ofLibc(name) }
+    /// The name by which a column's definition gets it; nil for one that only a source's columns can have.
+    package static func written(_ name: String) -> String? {
+        let locale = String(name.drop { $0 != ":" }.dropFirst())
+        let own: String = name == bytes ? name : name.contains("icu:") ? locale + icuSuffix : locale
+        return name.contains(nondeterministic + "icu:") || ofClause(own) == nil ? nil : own
+    }
+
+    /// That of a variable, whose clause may have been rewritten with its function's body. nil for the default.
+    package static func ofBody(_ name: String) throws(LeibrixError) -> String? {
+        let own: String = name.hasPrefix(clausePrefix) ? String(name.dropFirst(clausePrefix.count)) : name
+        if own == ofDatabase { return nil }
+        guard let found = own == name ? ofClause(name) : own else { throw unknown(name) }
+        return found
+    }
+
+    package static func ordersAlike(_ one: String, _ other: String) -> Bool {
+        one == other || Set([one, other]) == [bytes, unicodeBytes]
+    }
+
+    /// Whether the case of letters follows other rules under it than Unicode's mapping of one character to one.
+    package static func hasOwnCase(_ name: String) -> Bool {
+        ["icu:", "libc:tr_", "libc:az_"].contains { name.contains($0) }
+    }
+
+    /// SQL for a value that is a column of this collation. An empty name is the default of the database's own tables.
+    package static func column(_ sql: String, of name: String) -> String {
+        "lbx_collate(\(sql), \(sqlString("column:" + name)))"
+    }
+
+    /// The rows of a relation, whose columns of these names get these collations.
+    package static func selection(_ columns: [(name: String, collation: String?)], from relation: String) -> String {
+        let items: [String] = columns.map { name, collation in
+            let own: String = sqlIdentifier(name)
+            return collation.map { "\(column(own, of: $0)) AS \(own)" } ?? own
+        }
+        return "SELECT \(items.joined(separator: ", ")) FROM \(relation)"
+    }
 
     package static func ofLibc(_ locale: String) -> String? {
         if ["c", "posix", "c.utf-8", "c.utf8"].contains(locale.lowercased()) { return bytes }

@@ -37,10 +37,11 @@ package struct DatabaseCollations: Sendable, Equatable {
     /// The default of the database's own tables.
     package var ofTables: String { coversAll ? standard : CollationName.bytes }
 
-    /// With the relations under their names here. `origins` has the source's name for each.
-    package func localized(_ origins: [DatasetName: DatasetName], keepsSourceNames: Bool) -> DatabaseCollations {
+    /// With the relations under their names here. `origins` has the source's name for each. A database that stands in
+    /// for its source has that one's names, and its default in all tables and statements.
+    package func localized(_ origins: [DatasetName: DatasetName], standsIn: Bool) -> DatabaseCollations {
         var local: DatabaseCollations = self
-        if !keepsSourceNames { local.relations = [:] }
+        if standsIn { local.coversAll = standard != CollationName.bytes } else { local.relations = [:] }
         for (name, origin) in origins { local.relations[name] = relations[origin] ?? [:] }
         return local
     }
@@ -68,7 +69,8 @@ package struct DatabaseCollations: Sendable, Equatable {
     /// A query in the body of a source's function, so written that it has the source's default although it reads only
     /// variables. nil where that makes no difference. A variable that is text stands there as a string.
     package func withSourceDefault(_ text: SQLText) -> String? {
-        guard standard != CollationName.bytes, text.tokens.contains(where: \.isString), text.mayOrderText(plain: [])
+        guard standard != CollationName.bytes, !coversAll, text.tokens.contains(where: \.isString),
+            text.mayOrderText(plain: [])
         else { return nil }
         let read: [String] = text.tokens.indices.dropFirst().filter { place in
             let before: Token = text.tokens[place - 1]
@@ -101,6 +103,11 @@ package struct DatabaseCollations: Sendable, Equatable {
                 let changed = rewritten(body, hasBodies: false)
             {
                 edits.replace(token.range, sqlString(changed))
+                isChanged = true
+            }
+            if text.isWord(token, "using"), let direction = text.byteOrderDirection(text.token(at: place + 1)) {
+                let clause: String = sqlIdentifier(CollationName.clausePrefix + CollationName.bytes)
+                edits.replace(token.start..<text.token(at: place + 1).end, "COLLATE \(clause) \(direction)")
                 isChanged = true
             }
             guard text.isWord(token, "collate") else { continue }
@@ -146,13 +153,13 @@ extension DatabaseCollations {
         for relation in source.relations { relations[relation] = [:] }
         let nondeterministic: Set<String> = Set(source.collations.filter { !$0.isDeterministic }.map(\.oid))
         for column in source.columns {
-            let other: String = column[3].hasPrefix(CollationName.lostType) ? column[3] : CollationName.bytes
+            let other: String = column[3].hasPrefix(CollationName.lostType) ? column[3] : CollationName.unicodeBytes
             relations[DatasetName(schema: column[0], name: column[1])]?[column[2]] = names[column[3]] ?? other
             if nondeterministic.contains(column[3]) { specialColumns.insert(column[2]) }
         }
     }
 
-    /// The name with its marks. A collation that is missing has the order of bytes.
+    /// The name with its marks. What would order text by a collation that is missing is refused.
     private mutating func checked(
         _ collation: SourceCollations.Collation, _ localQuery: (String) throws(LeibrixError) -> [String]
     ) throws(LeibrixError) -> String {
@@ -161,7 +168,9 @@ extension DatabaseCollations {
         // musl orders by bytes under any locale's name.
         if collation.locale == CollationName.bytes || collation.order == byBytes.map({ String($0) }) {
             verified.insert(collation.oid)
-            return CollationName.bytes
+            let isPlain: Bool =
+                collation.oid == SourceCollations.defaultOID || CollationName.byteOrders.contains(collation.name.name)
+            return isPlain ? CollationName.bytes : CollationName.unicodeBytes
         }
         let title: String = collation.oid == SourceCollations.defaultOID ? collation.locale : collation.name.name
         let equality: String = collation.isDeterministic ? "" : CollationName.nondeterministic
@@ -175,7 +184,7 @@ extension DatabaseCollations {
             obstacle = "\(error.message). \(error.hint ?? "")"
         }
         if let obstacle {
-            warnings.append("The source sorts text by \(title). Here it sorts by its bytes: \(obstacle)")
+            warnings.append("The source sorts text by \(title). Here such a sort is refused: \(obstacle)")
             return CollationName.unverified + equality + CollationName.bytes
         }
         guard order == collation.order else {

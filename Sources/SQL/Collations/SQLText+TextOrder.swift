@@ -10,6 +10,22 @@ extension SQLText {
     private static let textOperators: Set<String> = ["||", "->", "->>", "#>", "#>>"]
     private static let directions: Set<String> = ["asc", "desc", "nulls", "first", "last"]
 
+    private static let caseWords: Set<String> = ["lower", "upper", "lcase", "ucase", "initcap", "ilike", "substring"]
+    private static let caseOperators: Set<String> = ["~", "~*", "!~", "!~*", "~~*", "!~~*"]
+
+    /// Whether it may change or ignore the case of letters, or match them by their class.
+    package var mayDependOnCase: Bool {
+        tokens.contains { token in
+            if token.kind == .symbol { return Self.caseOperators.contains(string(token)) }
+            return name(token).map { Self.caseWords.contains($0) || $0.hasPrefix("regexp_") } ?? false
+        }
+    }
+
+    /// ASC or DESC for the operators that compare bytes in ORDER BY … USING.
+    func byteOrderDirection(_ token: Token) -> String? {
+        isSymbol(token, "~<~") ? "ASC" : isSymbol(token, "~>~") ? "DESC" : nil
+    }
+
     /// `plain` are the names that stand only for values without a collation.
     package func mayOrderText(plain: Set<String>) -> Bool {
         tokens.indices.contains { place in

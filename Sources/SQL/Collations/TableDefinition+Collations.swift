@@ -12,11 +12,10 @@ extension TableCatalog {
         return tables.contains(where: \.hasLocales) || texts.contains(where: CollationName.isLocaleNamed)
     }
 
-    /// The statements that bring the engine's macros from the state of `earlier` to this one's. `standard` is the
-    /// collation of the columns that name none.
-    package func collationMacros(after earlier: TableCatalog?, standard: String) -> [String] {
+    /// The statements that bring the engine's macros from the state of `earlier` to this one's.
+    package func collationMacros(after earlier: TableCatalog?) -> [String] {
         func macros(_ catalog: TableCatalog?) -> [String: String] {
-            let pairs: [(String, String)] = (catalog?.tables ?? []).compactMap { $0.collationMacro(standard: standard) }
+            let pairs: [(String, String)] = (catalog?.tables ?? []).compactMap(\.collationMacro)
             return Dictionary(pairs) { $1 }
         }
         let (old, new): ([String: String], [String: String]) = (macros(earlier), macros(self))
@@ -25,6 +24,8 @@ extension TableCatalog {
 }
 
 extension TableDefinition {
+    package var hasColumnCollations: Bool { columns.contains { $0.collation != nil } }
+
     package var hasLocales: Bool {
         columns.contains { $0.collation != nil && $0.engineCollation != CollationName.bytes }
     }
@@ -32,9 +33,9 @@ extension TableDefinition {
     /// The collations that must be installed.
     package var locales: Set<String> { Set(columns.compactMap(\.engineCollation)).subtracting([CollationName.bytes]) }
 
-    fileprivate func collationMacro(standard: String) -> (name: String, statement: String)? {
+    fileprivate var collationMacro: (name: String, statement: String)? {
         let records: [[String]] = columns.compactMap { column in
-            column.engineCollation.flatMap { $0 == standard ? nil : [schema, name, column.name, $0] }
+            column.engineCollation.map { [schema, name, column.name, $0] }
         }
         if records.isEmpty { return nil }
         // The names of macros ignore case.
@@ -47,7 +48,10 @@ extension TableDefinition {
         for column in columns {
             guard let written = column.collation else { continue }
             guard let name = column.engineCollation else { throw CollationName.unknown(written) }
-            guard name == CollationName.bytes || [.varchar, .list(.varchar)].contains(column.type) else {
+            guard
+                [CollationName.bytes, CollationName.unicodeBytes].contains(name)
+                    || [.varchar, .list(.varchar)].contains(column.type)
+            else {
                 throw LeibrixError(
                     .notSupported, "collations are not supported by type \(column.type)",
                     hint: "Leave COLLATE out of column \"\(column.name)\".", sqlState: "42804")
@@ -97,11 +101,21 @@ extension TableDefinition {
             hint: "Partition by LIST or HASH.")
     }
 
+    /// Whether SQL over its rows, or an expression that is stored with it, may change or ignore case by other rules
+    /// than Unicode's mapping. `standard` is the collation of the columns that name none.
+    package func mayNeedOwnCase(in text: SQLText, standard: String) -> Bool {
+        let own: [String] = columns.compactMap(\.engineCollation)
+        guard own.contains(CollationName.bytes) || (own + [standard]).contains(where: CollationName.hasOwnCase)
+        else { return false }
+        let stored: [String] = checks.map(\.sql) + columns.compactMap(\.generatedSQL) + derived.map(\.sql)
+        return text.mayDependOnCase || stored.contains { (try? SQLText($0))?.mayDependOnCase != false }
+    }
+
     package var namesWithoutText: Set<String> { Set(columns.filter { !$0.type.mayHoldText }.map(\.name)) }
 }
 
 extension TableColumn {
-    fileprivate var engineCollation: String? { collation.flatMap(CollationName.ofColumn) }
+    package var engineCollation: String? { collation.flatMap(CollationName.ofClause) }
 }
 
 extension DataType {
@@ -115,9 +129,9 @@ extension DataType {
 }
 
 extension SQLText {
-    /// Whether it has a COLLATE clause, perhaps inside a string such as a function's body.
+    /// Whether it has a COLLATE clause, perhaps inside a string such as a function's body, or orders by bytes.
     package var mayCollate: Bool {
-        tokens.contains { isWord($0, "collate") }
+        tokens.contains { isWord($0, "collate") || byteOrderDirection($0) != nil }
             || !tokens.isEmpty && isWord(tokens[0], "create")
                 && tokens.contains { $0.isString && string($0).lowercased().contains("collate") }
     }

@@ -42,7 +42,7 @@ struct CollationsTests {
             ("en_US.utf8", "libc:en_US.UTF-8"), ("en_US", "libc:en_US.UTF-8"), ("de-x-icu", "icu:de"), ("POSIX", "C"),
             ("../en_US.utf8", nil), ("de_DE.latin1", nil), ("-x-icu", nil),
         ] as [(String, String?)])
-    func columnsNameLocales(name: String, wanted: String?) { #expect(CollationName.ofColumn(name) == wanted) }
+    func columnsNameLocales(name: String, wanted: String?) { #expect(CollationName.ofClause(name) == wanted) }
 
     @Test func clausesAreShownAsPostgresNamesThem() {
         let stored: String =

@@ -61,6 +61,9 @@ with running:
                    "SELECT ip, mail FROM hosts WHERE ip > '9.0.0.1' ORDER BY 1",
                    "SELECT count(*) FROM hosts WHERE ip = '10.0.0.2' AND mail = 'a'")
         same(*reports)
+        source.execute("CREATE TABLE logins (mail citext PRIMARY KEY); INSERT INTO logins VALUES ('Ann@x')")
+        server.run("CREATE MIRROR logins FROM shop.logins")
+        same("SELECT count(*) FROM logins WHERE mail = 'ann@X'")
         equal(left_out("public.visits"), [("area", "its type circle is mirrored as text")])
         source.execute("CREATE TABLE texts (id int PRIMARY KEY, s text, ip text, n text)")
         server.run(f"""CREATE SINK texts AS SELECT id, s, ip, n FROM visits WHERE s <> 'none'

@@ -36,6 +36,8 @@ SCHEMA = """
     CREATE FUNCTION is_early(w text) RETURNS boolean LANGUAGE plpgsql AS 'BEGIN RETURN w < ''F''; END';
     CREATE FUNCTION first_of(words text[]) RETURNS text LANGUAGE plpgsql
         AS 'DECLARE w text; BEGIN FOR w IN SELECT unnest(words) ORDER BY 1 LOOP RETURN w; END LOOP; END';
+    CREATE FUNCTION firm_names() RETURNS TABLE (w text) LANGUAGE plpgsql STABLE
+        AS 'BEGIN RETURN QUERY SELECT name FROM firms; END';
     CREATE PUBLICATION leibrix FOR ALL TABLES"""
 KEYS = ["name", "code", "title", "short", "login", "doc ->> 'w'", "lower(name)", "name || code", "state", "state::text",
         "amount", 'name COLLATE "C"', "name COLLATE natural_order", "CASE WHEN id > 300 THEN 'b' ELSE 'C' END",
@@ -87,7 +89,9 @@ QUERIES = [sql.format(key) for key in KEYS for sql in (
     "SELECT count(*) OVER (PARTITION BY email), rank() OVER (ORDER BY email) FROM mailed ORDER BY id",
     "SELECT (SELECT count(*) FROM mailed WHERE email = m.email) FROM mailed m GROUP BY email ORDER BY 1",
     "TABLE senders ORDER BY 1", "TABLE ranked ORDER BY id", "TABLE by_own", "TABLE by_array ORDER BY 1",
-    "SELECT first_code()",
+    "SELECT first_code()", "SELECT w FROM firm_names() ORDER BY w LIMIT 20",
+    "SELECT max(w) FROM unnest(ARRAY['eMart', 'Zeta']) w", "SELECT id FROM firms ORDER BY (login, id) LIMIT 40",
+    "SELECT lower(code), upper(name || 'ß'), code ILIKE 'é%', is_early(code) FROM firms WHERE id < 20 ORDER BY id",
     "SELECT is_early(name), first_of(ARRAY['M', name]) FROM firms WHERE id < 9 ORDER BY id",
     "SELECT count(*) FROM firms WHERE 'F' > ANY (ARRAY[name]) AND 'F' < ALL (ARRAY[code])",
     "SELECT width_bucket(name, ARRAY['a', 'F', 'n']), greatest(login, 'F')::text FROM firms WHERE id < 20 ORDER BY id",
@@ -172,7 +176,7 @@ def move(cluster, database, locale, *flags):
 
         @checked
         def limits():
-            """what keeps the order of bytes is copied, refused or reported, and the server's own tables keep it"""
+            """what keeps the order of bytes is copied, refused or reported, and the server's own tables follow the source"""
             copies = {name for (name,) in rows(server, "SELECT dataset FROM leibrix.datasets")}
             equal(copies - {"firms", "sales", "mailed"}, {"by_array"})
             for sql in ("SELECT email FROM mailed UNION SELECT 'a'", "SELECT array_agg(DISTINCT email) FROM mailed",
@@ -186,7 +190,7 @@ def move(cluster, database, locale, *flags):
                 other.execute("SET sql_dialect = 'duckdb'")
                 equal(rows(other, "TABLE ranked ORDER BY id"), rows(source, "TABLE ranked ORDER BY id"))
             server.execute("CREATE TABLE own AS SELECT unnest('{a,B}'::text[]) AS w")
-            equal(rows(server, "SELECT w FROM own ORDER BY w"), [("B",), ("a",)])
+            equal(rows(server, "SELECT w FROM own ORDER BY w"), [("a",), ("B",)])
 
         @checked
         def changes():

@@ -95,7 +95,12 @@ extension EngineWriter {
         case .element(let array, let places):
             // pg_dump asks for this: the letters of a name count from 0, those of the engine's texts from 1.
             if case .column(let names) = array.kind, names.last == "typname", case .integer(0)? = places[0].upper?.kind { return "\(expression(array))[1]" }
-            return "(\(expression(array)))\(places.map { "[\(expressions($0.lower))\(":", if: $0.isSlice)\(expressions($0.upper))]" }, between: "")"
+            // Beside a slice, [n] is the slice [1:n].
+            let isSlice: Bool = places.contains(where: \.isSlice)
+            let subscripts: [Phrase] = places.map {
+                "[\(expressions($0.lower))\(":", if: isSlice)\(expressions($0.upper))]"
+            }
+            return "(\(expression(array)))\(subscripts, between: "")"
         case .cases(let subject, let branches, let otherwise):
             let tests: [Phrase] = branches.map { " WHEN \(expression($0.condition)) THEN \(expression($0.value))" }
             return "CASE\(" ", expressions(subject))\(tests, between: "")\(" ELSE ", expressions(otherwise)) END"

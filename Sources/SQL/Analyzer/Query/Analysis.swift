@@ -1,3 +1,4 @@
+package import Base
 package import SQLSyntax
 
 /// What a statement means, as far as types decide it. What the analyzer has no rules for is left out, and so is all that depends on it.
@@ -17,8 +18,18 @@ package struct Analysis: Sendable {
     package var elementFields: [Int: TokenMeaning] = [:]
     /// The first number that stands where a condition belongs: its type's name, and its first byte or -1.
     package var numericCondition: (type: String, position: Int)?
+    /// Why the engine would give other rows than PostgreSQL.
+    package var refusal: LeibrixError?
 
     package init(columns: [AnalyzedColumn]? = nil) { self.columns = columns }
+
+    /// For a query whose rows are stored or read by another.
+    package mutating func forgetShownPadding() {
+        for case (let position, .padded(_, isOnlyShown: true)) in meanings {
+            meanings[position] = nil
+            required.remove(position)
+        }
+    }
 }
 
 package struct AnalyzedColumn: Sendable, Equatable {

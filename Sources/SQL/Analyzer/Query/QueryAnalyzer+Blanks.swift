@@ -30,7 +30,16 @@ extension QueryAnalyzer {
             default: values[place].type?.oid == PostgresOID.varchar
             }
         }
+        // The engine would trim a constant of type text beside a table's column too.
+        if isOfTable, let reference = char.reference, zip(operands, values).contains(where: Self.isTextWithBlanks) {
+            require(.cast("text"), at: reference)
+        }
         if !places.isEmpty { require(.trimmed(operands: Set(places)), at: position) }
+    }
+
+    private static func isTextWithBlanks(_ operand: ExpressionSyntax, _ value: Typed) -> Bool {
+        guard case .cast(let inner, _) = operand.kind, case .string(let text) = inner.kind else { return false }
+        return value.type?.oid == PostgresOID.text && text.utf8.last == 0x20
     }
 
     /// A cast to it removes trailing blanks, and nothing else.
@@ -40,9 +49,14 @@ extension QueryAnalyzer {
     /// trailing blanks here, so that they group and compare with it.
     mutating func trimBlanks(of values: [Typed]) {
         for value in values {
+            let isText: Bool = value.type?.oid == PostgresOID.varchar || value.type?.oid == PostgresOID.text
+            if isText, let start = value.computed, analysis.meanings[start] == nil {
+                require(.trimmed(operands: []), at: start)
+                continue
+            }
             let position: Int? =
                 if case .text(let start)? = value.untyped { start } else {
-                    value.parameter ?? (value.type?.oid == PostgresOID.varchar ? value.reference : nil)
+                    value.parameter ?? (isText ? value.reference : nil)
                 }
             guard let position, analysis.meanings[position] == nil else { continue }
             require(.cast(Self.trimmingType), at: position)
@@ -60,9 +74,11 @@ extension QuerySyntax {
 }
 
 extension ExpressionSyntax {
-    /// The comparison with the operands trimmed that the analyzer has noted.
+    /// With the operands trimmed or padded that the analyzer has noted.
     func trimmed(by meanings: [Int: TokenMeaning]) -> ExpressionSyntax {
+        if case .padded(let lengths, _)? = meanings[position] { return padded(to: lengths) }
         guard case .trimmed(let places)? = meanings[position] else { return self }
+        if places.isEmpty { return ExpressionSyntax(kind: kind).withoutTrailingBlanks }
         func operand(_ value: ExpressionSyntax, _ place: Int) -> ExpressionSyntax {
             places.contains(place) ? value.withoutTrailingBlanks : value
         }

@@ -6,7 +6,13 @@ extension QueryAnalyzer {
     mutating func operation(_ name: String, _ operands: [Typed]) -> Typed {
         let isComparison = operands.count == 2 && Self.comparisons.contains(name)
         if isComparison, let left = operands[0].fields, let right = operands[1].fields {
-            for (own, other) in zip(left, right) { _ = operation(name, [own, other]) }
+            for (own, other) in zip(left, right) {
+                let types: Set<UInt32?> = [own.type?.oid, other.type?.oid]
+                if types.contains(PostgresOID.bpchar), !types.contains(PostgresOID.text) {
+                    trimBlanks(of: [own, other])
+                }
+                _ = operation(name, [own, other])
+            }
             return Typed(oid: PostgresOID.bool)
         }
         let found = overload(name, operands)
@@ -26,7 +32,9 @@ extension QueryAnalyzer {
         return found
     }
 
-    mutating func call(_ names: [String], _ arguments: [ExpressionSyntax], _ clauses: CallClauses?, _ scope: Scope) -> Typed {
+    mutating func call(
+        _ names: [String], _ arguments: [ExpressionSyntax], _ clauses: CallClauses?, _ scope: Scope, at position: Int
+    ) -> Typed {
         let scope = clauses?.window == nil ? scope : scope.namingOwners
         var values = expressions(arguments, scope)
         if let clauses {
@@ -36,6 +44,7 @@ extension QueryAnalyzer {
             if let own = clauses.window { window(own, scope) }
         }
         let name = names.last ?? ""
+        pad(argumentsOf: name, values, clauses, at: position)
         if name == "set_config" || name == "current_setting" { notePlaced(values) }
         let candidates = clauses?.isVariadic == true ? [] : signatures(names).compactMap { $0.taking(values.count, named: clauses?.names ?? []) }
         guard let types = Self.types(values), let found = rules.choose(candidates, types).overload else {

@@ -34,6 +34,10 @@ extension QueryAnalyzer {
                 return Typed(nil, .own(names[0]))
             }
             if let name = names.last, scope.hasTwin(of: name) { separateTwin(names, at: expression.position, scope) }
+            if names.count == 2, scope.hidesByTwin(relation: names[0]) {
+                refuse(
+                    "a subquery's relation differs from \"\(names[0])\" only in case", hint: "Give it another alias.")
+            }
             let found = scope.column(names)
             if found == nil { noteElementField(names, at: expression.position, scope) }
             if let cast = found?.cast, expression.position >= 0 { analysis.meanings[expression.position] = .cast(cast) }
@@ -43,13 +47,15 @@ extension QueryAnalyzer {
         case .star(let names, _):
             if names.count == 1 { wholeRow(names, at: expression.position, scope) }
             return Typed(nil, .own(nil))
-        case .cast(let operand, let type): return cast(operand, type, scope)
+        case .cast(let operand, let type): return cast(operand, type, scope).computed(by: expression)
         case .operation(let name, let left, let right):
             let values = expressions([left, right], scope)
             if Self.comparisons.contains(name) { ignoreBlanks([left, right], values, at: expression.position) }
-            return operation(name, values)
+            if Self.matches.contains(name) { pad([values[0]], at: expression.position) }
+            return operation(name, values).computed(by: expression)
         case .prefix(let name, let operand): return operation(name, [self.expression(operand, scope)])
-        case .call(let names, let arguments, let clauses): return call(names, arguments, clauses, scope)
+        case .call(let names, let arguments, let clauses):
+            return call(names, arguments, clauses, scope, at: expression.position).computed(by: expression)
         case .subquery(let use, let query): return subquery(use, query, scope, at: expression.position)
         case .bits: return Typed(oid: nil)
         case .defaultValue, .other:
@@ -110,6 +116,7 @@ extension QueryAnalyzer {
                 ignoreBlanks([left, right], [value, Typed(oid: element)], at: position, hasArray: true)
                 notePlaced(compared: [value, array.openParameters.isEmpty ? Typed(oid: element) : array], by: name)
             }
+            if Self.matches.contains(name) { pad([value], at: position) }
             guard let own = value.type, let element, let found = rules.operation(name, [own.oid, element]).overload else { return }
             coerce(value, to: found.actual.arguments[0])
             coerce(array, to: rules.array(of: found.actual.arguments[1]))
@@ -171,7 +178,9 @@ extension QueryAnalyzer {
                 analysis.meanings[start] = .cast("jsonb")
             }
             return Typed(compared == nil || compared == values[0].type?.oid ? values[0].type : compared.map { SQLType($0) }, .own("nullif"))
-        case .choice(let name, let items): return unified(expressions(items, scope), .own(name))
+        case .choice(let name, let items):
+            let values: [Typed] = expressions(items, scope)
+            return chosen(unified(values, .own(name)), of: values, at: position)
         case .grouping(let items):
             _ = expressions(items, scope)
             return Typed(oid: PostgresOID.int4, .own("grouping"))
@@ -193,9 +202,14 @@ extension QueryAnalyzer {
             // ELSE is asked first for the type.
             let last = otherwise.map { expression($0, scope) } ?? Typed(.null(-1))
             if ([last] + values).contains(where: { $0.text != nil }) { notePlaced([last] + values) }
-            return unified([last] + values, last.name(or: "case"))
+            return chosen(unified([last] + values, last.name(or: "case")), of: values + [last], at: position)
         default: return Typed(oid: nil)
         }
+    }
+
+    private mutating func chosen(_ result: Typed, of values: [Typed], at position: Int) -> Typed {
+        if result.type == SQLType(PostgresOID.bpchar) { unpaddedChoices[position] = values }
+        return result
     }
 
     // MARK: Arrays and rows

@@ -77,6 +77,9 @@ extension QueryAnalyzer {
             (joined.columns, joined.isOpen) = ([], true)
             return joined
         }
+        for (own, other) in pairs {
+            checkJoined(left.columns[own[0]], right.columns[other[0]], isNatural: join.isNatural)
+        }
         joined.columns = left.columns
         for (own, other) in pairs { joined.columns[own[0]] = merged(left.columns[own[0]], right.columns[other[0]], join.kind) }
         if isPostgres {

@@ -57,7 +57,12 @@ extension QueryAnalyzer {
     private mutating func merged(_ rows: [[Typed]?], name: (_ place: Int) -> Typed.Name) -> [Typed]? {
         let known = rows.compactMap(\.self)
         guard let first = known.first, known.count == rows.count, known.allSatisfy({ $0.count == first.count }) else { return nil }
-        return first.indices.map { place in unified(known.map { $0[place] }, name(place)) }
+        return first.indices.map { place in
+            let values: [Typed] = known.map { $0[place] }
+            let result: Typed = unified(values, name(place))
+            if result.type?.oid == PostgresOID.bpchar { refuseUntrimmed(values) }
+            return result
+        }
     }
 
     // MARK: SELECT

@@ -1,5 +1,5 @@
 // Names and types of a query or a change by PostgreSQL's rules, clause by clause in PostgreSQL's order, since the first place of a parameter decides its
-// type. It refuses nothing: the engine has functions and leniencies of its own that programs use, and what is wrong it says itself.
+// type. It refuses little: the engine has functions and leniencies of its own that programs use, and what is wrong it says itself.
 internal import Base
 internal import Catalog
 internal import SQLSyntax
@@ -19,12 +19,15 @@ package struct QueryAnalyzer {
     /// Likewise: see `textParameters`.
     var placedParameters: Set<Int>?
     private var work = 0
+    /// By position, the values of each CASE, `coalesce` and the like that is a char(n) of no one length.
+    var unpaddedChoices: [Int: [Typed]] = [:]
 
     package static func analyze(_ statement: StatementSyntax, in namespace: Namespace, parameters: [Int: SQLType?] = [:], isPostgres: Bool = true) -> Analysis {
         var analyzer = QueryAnalyzer(namespace: namespace, rules: namespace.rules, isPostgres: isPostgres, given: parameters)
         let values = analyzer.values(of: statement, Scope())
         // The engine would take it for a number.
         for value in values ?? [] where value.isNull { analyzer.coerce(value, to: PostgresOID.text, writing: .all) }
+        if case .query(let query) = statement { analyzer.padShownChoices(of: query) }
         let columns = values?.map(\.column)
         guard isPostgres else { return Analysis(columns: columns?.map(\.inDuckDB)) }
         analyzer.analysis.columns = columns

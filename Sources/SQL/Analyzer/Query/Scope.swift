@@ -95,6 +95,12 @@ struct Scope {
         return level?.columns.column(named: name)
     }
 
+    /// Whether the engine would find another relation before that of this name, since it ignores their case.
+    func hidesByTwin(relation name: String) -> Bool {
+        guard let depth = levels.lastIndex(where: { $0.relations.contains { $0.name == name } }) else { return false }
+        return levels[(depth + 1)...].contains { $0.relations.contains { $0.name.isTwin(of: name) } }
+    }
+
     func hasTwin(of name: String) -> Bool { levels.contains { $0.columns.contains { $0.name?.isTwin(of: name) == true || $0.engineName != nil && $0.name == name } } }
 
     /// The relation to write before a column's name, where the engine would find something nearer by that name.

@@ -38,6 +38,8 @@ struct Typed {
     var isChoice: Bool = false
     /// Of a row.
     var fields: [Typed]?
+    /// The position of a call, a cast or an operator.
+    var computed: Int?
 
     init(_ type: SQLType?, _ name: Name = .none) { (self.type, self.name) = (type, name) }
 
@@ -50,6 +52,12 @@ struct Typed {
         self.init(column?.type, .own(column?.name))
         origin = column?.origin
         openParameters = column?.openParameters ?? []
+    }
+
+    func computed(by expression: ExpressionSyntax) -> Typed {
+        var value: Typed = self
+        value.computed = expression.position < 0 ? nil : expression.position
+        return value
     }
 
     var isNull: Bool { if case .null? = untyped { true } else { false } }

@@ -74,13 +74,13 @@ extension ScalarProgram {
         }
     }
 
-    /// Code point by code point, as DuckDB does: one never becomes two.
+    /// Code point by code point, as the engine does: one never becomes two.
     static func lowered(_ text: String) -> String {
         mapped(text) { $0 == "\u{130}" ? "i" : $0.properties.lowercaseMapping }
     }
     static func raised(_ text: String) -> String {
         mapped(text) { scalar in
-            let upper = scalar == "\u{DF}" ? "\u{1E9E}" : scalar.properties.uppercaseMapping
+            let upper = scalar == "\u{DF}" ? "\u{DF}" : scalar.properties.uppercaseMapping
             return upper.unicodeScalars.count == 1 ? upper : scalar.properties.titlecaseMapping
         }
     }

@@ -117,6 +117,7 @@ extension Parser {
             if text.tokens.prefix(4).contains(where: { text.isWord($0, "table") }) { return name }
             throw refusal(of: "COLLATE \"\(name)\"", "Its texts are ordered by their bytes: COLLATE \"C\".", at: at)
         }
+        if name == "C.UTF-8" { return name }
         return name == "default" ? nil : name.uppercased() == "POSIX" ? "POSIX" : "C"
     }
 

@@ -114,7 +114,7 @@ extension Parser {
         if isAt("cursor") || isAt("scroll") || isAt("no", "scroll") { return .init(name: name, kind: .cursor(try boundCursor())) }
         let isConstant = accept("constant")
         let type = try variableType()
-        if accept("collate") { _ = try objectName("a collation") }
+        let collation: String? = accept("collate") ? try objectName("a collation").last.name : nil
         let isNotNull = accept("not", "null")
         let hasValue = acceptAssignment() || accept("default")
         guard hasValue || !isNotNull else {
@@ -122,7 +122,10 @@ extension Parser {
                 .syntax, "variable \"\(name.name)\" must have a default value, since it's declared NOT NULL", hint: "Add := and a value.", position: name.position,
                 sqlState: "22004")
         }
-        return .init(name: name, kind: .value(type: type, initial: hasValue ? try expression(crossingCommas: true) : nil), isConstant: isConstant, isNotNull: isNotNull)
+        let initial: Range<Int>? = hasValue ? try expression(crossingCommas: true) : nil
+        return .init(
+            name: name, kind: .value(type: type, initial: initial), isConstant: isConstant, isNotNull: isNotNull,
+            collation: collation)
     }
 
     /// A type, or a name with %TYPE or %ROWTYPE behind it.

@@ -13,6 +13,8 @@ public struct ProcedureBlock: Sendable, Hashable {
         public var kind: Kind
         public var isConstant = false
         public var isNotNull = false
+        /// The name behind COLLATE.
+        package var collation: String?
     }
 
     /// WHEN name OR name THEN …

@@ -87,7 +87,7 @@ package enum EngineWords {
     package static let oidType = "object_number"
 
     /// Collations that order as the engine does by itself.
-    package static let byteOrders: Set = ["default", "C", "POSIX", "c", "posix"]
+    package static let byteOrders: Set = ["default", "C", "POSIX", "c", "posix", "C.UTF-8", "C.utf8"]
 
     /// The engine's functions in whose arguments `->` may begin a lambda.
     package static let takesLambda = Set(["transform", "apply", "filter", "reduce"].flatMap { [$0, "list_" + $0, "array_" + $0] })

@@ -17,7 +17,11 @@ package enum TokenMeaning: Sendable, Hashable {
     /// A star stands for these, where USING has changed their order.
     case columns([StarPart])
     /// A comparison is one of char(n) values: these operands, counted from 0, lose their trailing blanks.
+    /// Without operands, the expression's own value does.
     case trimmed(operands: Set<Int>)
+    /// These operands, counted from 0, are char(n) values that get their trailing blanks back. With `isOnlyShown` that
+    /// is right only for a result that goes to the client.
+    case padded(lengths: [Int: Int], isOnlyShown: Bool)
 
     package enum StarPart: Sendable, Hashable {
         case column([String], cast: String?)

@@ -11,7 +11,9 @@ extension SQLServer {
         streams?.renewViews { query in
             guard var text = try? SQLText(query), let catalog = tables?.catalog else { return nil }
             let namespace = Namespace(catalog, searchPath: ["public"]) { _, _ in nil }
-            text.notes.meanings = StatementSyntax(query).flatMap { QueryAnalyzer.analyze($0, in: namespace, parameters: [:]) }?.meanings ?? [:]
+            var analysis: Analysis? = StatementSyntax(query).map { QueryAnalyzer.analyze($0, in: namespace) }
+            analysis?.forgetShownPadding()
+            text.notes.meanings = analysis?.meanings ?? [:]
             // Their columns keep their places.
             text.notes.meanings = text.notes.meanings.filter { if case .columns = $0.value { false } else { true } }
             text = text.spellingOutEnumerations(of: catalog)

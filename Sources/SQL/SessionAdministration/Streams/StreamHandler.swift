@@ -68,6 +68,7 @@ package struct StreamHandler: StatementWork {
                 create.isView && host.object(name.name).map(ViewMaintenance(host).readsEvents) == true
             }
             try await context.planner.requireByteOrder(parsed, range: create.query)
+            if create.isView { try await context.planner.requireDefaultOrder(parsed, range: create.query) }
             do throws(LeibrixError) { try await made(object, create.name, create.orReplace, query, host) } catch {
                 return try await ComputedViewHandler(context).computed(create, object, parsed, host, instead: error)
             }

@@ -95,11 +95,13 @@ extension ChangeHandler {
     }
 
     package func changeText(_ table: TableDefinition, _ target: ChangeTarget, _ parsed: ParsedQuery) -> ChangeText {
-        ChangeText(
+        var writer = ChangeText(
             table: table, target: target, text: parsed.text, narrowing: TableRules(context).narrowing(target.name)
         ) { (column) throws(LeibrixError) in
             try Self.defaultSQL(column, \.mark)
         }
+        writer.hasCollations = context.mayCollate(parsed)
+        return writer
     }
 
     /// A default for the engine: the session's own functions filled in, sequences by their number.
@@ -167,8 +169,8 @@ struct ChangePlanner {
         plan.existingType = .list(.structure([DataType.Field("rowid", .bigInt)] + row))
         plan.excludedType = .list(.structure(row))
         let from: [TextPart] =
-            ChangeText.rows(first, plan.existingType) + [.text(" AS \(writer.alias) POSITIONAL JOIN ")]
-            + ChangeText.rows(first + 1, plan.excludedType) + [.text(" AS excluded")]
+            writer.tableRows(first, plan.existingType) + [.text(" AS \(writer.alias) POSITIONAL JOIN ")]
+            + writer.tableRows(first + 1, plan.excludedType) + [.text(" AS excluded")]
         // The row as it will be is wanted whole, for RETURNING.
         let (parts, columns) = try writer.update(
             assignments, with: insert.with, from: from, condition: condition.map { [.text(" WHERE "), .source($0)] } ?? [], returning: nil)
@@ -221,7 +223,8 @@ struct ChangePlanner {
         let fields = table.columns.map { DataType.Field($0.name, $0.type) } + (hasXmax ? [DataType.Field("xmax", .bigInt)] : [])
         let type = DataType.list(.structure(fields))
         let parts: [TextPart] =
-            [.text("SELECT ")] + (try writer.items(returning)) + [.text(" FROM ")] + ChangeText.rows(number, type) + [.text(" AS \(writer.alias)")]
+            [.text("SELECT ")] + (try writer.items(returning)) + [.text(" FROM ")] + writer.tableRows(number, type)
+            + [.text(" AS \(writer.alias)")]
         return ReturningPlan(plan: try await described(parts, tag: "INSERT"), parameter: number, rowsType: type, hasXmax: hasXmax)
     }
 
@@ -289,4 +292,9 @@ extension ChangeText {
         let row = try insertRow(insert)
         return try withChecks(withGenerated(row + [.text(" FROM ")] + from + condition, hasRowID: false))
     }
+}
+
+extension ChangePlan {
+    /// The query whose last columns are those of RETURNING.
+    var returningQuery: EnginePlan? { returningPlan?.plan ?? steps.first.map { (refits[$0.kind]?.step ?? $0).plan } }
 }

@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import Collations
 internal import Columnar
 internal import SQLSyntax
 internal import SessionCore
@@ -9,8 +10,14 @@ struct DrawnSource: Sendable {
     let plan: EnginePlan
     let parameter: Int
     let name: String
+    let collations: [String?]
 
-    var relation: [TextPart] { ChangeText.rows(parameter, .list(.structure(plan.description.columns))) + [.text(" AS \(sqlIdentifier(name))")] }
+    var relation: [TextPart] {
+        let columns: [DataType.Field] = plan.description.columns
+        let head: String = CollationName.selection(zip(columns, collations).map { ($0.name, $1) }, from: "")
+        return [.text("(" + head)] + ChangeText.rows(parameter, .list(.structure(columns)))
+            + [.text(") AS \(sqlIdentifier(name))")]
+    }
 
     func appended(_ rows: [Batch], to parameters: [Value]) -> [Value] {
         parameters.prefix(parameter - 1) + repeatElement(.null, count: max(parameter - 1 - parameters.count, 0)) + [.list(rows.structures(plan.description.columns))]
@@ -18,7 +25,8 @@ struct DrawnSource: Sendable {
 }
 
 extension ChangePlanner {
-    private static let drawing: Set = ["random", "gen_random_uuid", "uuid_generate_v4", "nextval", "clock_timestamp", "tablesample", "limit", "fetch"]
+    private static let volatile: Set = ["random", "gen_random_uuid", "uuid_generate_v4", "nextval", "clock_timestamp"]
+    private static let drawing: Set = volatile.union(["tablesample", "limit", "fetch"])
 
     func drawnSource(_ merge: MergeStatement) async throws(LeibrixError) -> DrawnSource? {
         guard merge.clauses.count(where: { $0.action != .nothing }) > 1, let names = parsed.text.fromNames(merge.source), names.count == 1 else { return nil }
@@ -26,7 +34,28 @@ extension ChangePlanner {
         let words = [merge.with ?? 0..<0, merge.source].flatMap { parsed.text.tokens(in: $0).compactMap(parsed.text.name) }
         guard !drawing.isDisjoint(with: words) else { return nil }
         let plan = try await described(writer.withClause(merge.with) + [.text("SELECT * FROM "), .relations(merge.source)], tag: "MERGE")
-        return DrawnSource(plan: plan, parameter: highestParameter + 1, name: names[0])
+        let collations: [String?] = try await context.planner.collations(of: plan, types)
+        return DrawnSource(plan: plan, parameter: highestParameter + 1, name: names[0], collations: collations)
+    }
+
+    /// Each clause has a query of its own, so a row could be taken by two of them, or by none.
+    private func refuseVolatileConditions(_ merge: MergeStatement) throws(LeibrixError) {
+        guard merge.clauses.count(where: { $0.action != .nothing }) > 1 else { return }
+        let repeated: [Range<Int>] = merge.clauses.indices.compactMap { place in
+            let own: MergeStatement.Clause = merge.clauses[place]
+            let later = merge.clauses[(place + 1)...]
+            return later.contains { $0.match == own.match && $0.action != .nothing } ? own.condition : nil
+        }
+        let text: SQLText = parsed.text
+        for token in ([merge.condition] + repeated).flatMap({ text.tokens(in: $0) }) {
+            guard let name = text.name(token), Self.volatile.contains(name),
+                text.token(at: text.firstToken(from: token.start) + 1).kind == .leftParen
+            else { continue }
+            throw LeibrixError(
+                .notSupported, "\(name)() cannot decide between the clauses of a MERGE",
+                hint: "Call it in the query of USING, and test that column.",
+                position: text.characters(before: token.start) + 1)
+        }
     }
 
     /// One query a clause: the pairs that it is the first to take.
@@ -36,6 +65,7 @@ extension ChangePlanner {
                 .notSupported, "RETURNING of MERGE is not supported", hint: "Use INSERT … ON CONFLICT … RETURNING.",
                 position: parsed.text.characters(before: returning.range.lowerBound) + 1)
         }
+        try refuseVolatileConditions(merge)
         var steps: [ChangeStep] = []
         for (index, clause) in merge.clauses.enumerated() {
             let earlier = merge.clauses[..<index].filter { $0.match == clause.match }

@@ -23,6 +23,8 @@ package struct ChangeText {
     /// They stand in the place of RETURNING, which is computed once triggers have run.
     var carriesOthers = false
     var isOfView = false
+    /// Whether values may have collations, so that rows which are not read from the table need those of its columns.
+    var hasCollations: Bool = false
 
     package init(
         table: TableDefinition, target: ChangeTarget, text: SQLText, narrowing: String? = nil,
@@ -80,7 +82,7 @@ package struct ChangeText {
 
     /// The row with generated columns computed over it, and behind it what indexes derive from it; the row id passes through.
     package func withGenerated(_ parts: [TextPart], hasRowID: Bool) throws(LeibrixError) -> [TextPart] {
-        let row = generated(parts, hasRowID: hasRowID)
+        let row = collated(generated(parts, hasRowID: hasRowID))
         guard !table.derived.isEmpty else { return row }
         let list = table.derived.enumerated().map { place, column in "\(derived(column)) AS lbx_derived\(place)" }
         return [.text("SELECT *, \(list.joined(separator: ", ")) FROM (")] + row + [.text(") AS \(quoted(table.name))")]
@@ -104,7 +106,23 @@ package struct ChangeText {
                 column.generatedSQL.map { "\(column.opensCast)\(overRow($0))\(column.closesCast) AS \(name)" } ?? name)
         }
         if hasRowID { list += others.map(quoted) }
-        return [.text("SELECT \(list.joined(separator: ", ")) FROM (")] + parts + [.text(") AS \(quoted(table.name))")]
+        return [.text("SELECT \(list.joined(separator: ", ")) FROM (")] + collated(parts)
+            + [.text(") AS \(quoted(table.name))")]
+    }
+
+    /// A query with all columns of the table, which get the table's collations in the place of their values' own.
+    func collated(_ parts: [TextPart]) -> [TextPart] {
+        let items: [String] = table.columns.filter { hasCollations && $0.type.mayHoldText }.map {
+            "\(CollationName.column(quoted($0.name), of: $0.engineCollation ?? "")) AS \(quoted($0.name))"
+        }
+        if items.isEmpty { return parts }
+        return [.text("SELECT * REPLACE (\(items.joined(separator: ", "))) FROM (")] + parts + [.text(") AS lbx_row")]
+    }
+
+    /// Rows of the table that are given as a parameter, as a relation.
+    func tableRows(_ parameter: Int, _ type: DataType) -> [TextPart] {
+        let rows: [TextPart] = Self.rows(parameter, type)
+        return hasCollations ? [.text("(")] + collated([.text("SELECT * FROM ")] + rows) + [.text(")")] : rows
     }
 
     /// Behind the row, whether each CHECK holds: NULL is as good as true.
@@ -165,5 +183,5 @@ package struct ChangeText {
     private func overRow(_ sql: String) -> String { table.withOwnCollation(rewritten(sql)) }
 
     /// An expression of the definition for the engine. It was checked when it was defined.
-    func rewritten(_ sql: String) -> String { StoredExpression.engineText(sql) }
+    func rewritten(_ sql: String) -> String { StoredExpression.engineText(sql, over: table) }
 }

@@ -3,6 +3,7 @@
 internal import Analyzer
 internal import Base
 internal import Catalog
+internal import Collations
 internal import Columnar
 internal import DuckDBKit
 internal import SQLSyntax
@@ -102,9 +103,14 @@ struct CombinedHandler: StatementWork {
             let fields = try returned.map { (columns) throws(LeibrixError) in try Self.fields(columns, item) }
             parts.append(CombinedPlan.Part(work: work, fields: fields))
             guard let fields else { continue }
+            let collations = Array(try await collations(of: work, count: fields.count, allTypes))
             let type = DataType.list(.structure(fields))
             allTypes.append(type)
-            items.append("\(head) AS (SELECT unnest(CAST($\(allTypes.count) AS \(type)), max_depth := 2))")
+            var rows: String = "SELECT unnest(CAST($\(allTypes.count) AS \(type)), max_depth := 2)"
+            if collations.contains(where: { $0 != nil }) {
+                rows = CollationName.selection(zip(fields, collations).map { ($0.name, $1) }, from: "(\(rows)) AS r")
+            }
+            items.append("\(head) AS (\(rows))")
         }
         let last = with() + parsed.text.string(combined.main)
         let final = allTypes
@@ -131,6 +137,18 @@ struct CombinedHandler: StatementWork {
             let plan = try await LockingHandler(context).makeLockingPlan(inner, StatementText(sql: inner.sql), types, query)
             return (.locking(plan), plan.columns)
         default: throw LeibrixError(.syntax, "a query of WITH is no statement")
+        }
+    }
+
+    /// Of the columns that it returns.
+    private func collations(of work: CombinedPlan.Work, count: Int, _ types: [DataType?]) async throws(LeibrixError)
+        -> ArraySlice<String?>
+    {
+        switch work {
+        case .locking(let plan): return try await context.planner.collations(of: plan.plan, types).prefix(count)
+        case .change(let plan):
+            guard let query = plan.returningQuery else { return [] }
+            return try await context.planner.collations(of: query, types).suffix(count)
         }
     }
 

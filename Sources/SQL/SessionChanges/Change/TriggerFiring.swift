@@ -93,8 +93,8 @@ extension TriggerDefinition {
         var known = ProcedureVariables()
         known.open()
         if isOfRows {
-            known.declare("old", .row(table.fields, row.old))
-            known.declare("new", .row(table.fields, row.new))
+            known.declare("old", .row(of: table.columns, row.old))
+            known.declare("new", .row(of: table.columns, row.new))
         }
         let text = try SQLText(sql)
         return try ProcedureText(text, 0..<text.bytes.count, known).filled()

@@ -36,9 +36,7 @@ package struct EngineNames: StatementWork {
 
     package func announceCollations(after earlier: TableCatalog) async throws(LeibrixError) {
         guard context.server.collations.mayBeInColumns else { return }
-        let standard: String = context.server.collations.ofTables
-        try await draft(
-            context.tableCatalog.collationMacros(after: earlier, standard: standard), StatementControl(lane: .endings))
+        try await draft(context.tableCatalog.collationMacros(after: earlier), StatementControl(lane: .endings))
     }
 
     /// Tells all that is no longer as in the definitions that were undone.

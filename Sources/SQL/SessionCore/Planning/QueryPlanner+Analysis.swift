@@ -22,7 +22,9 @@ extension QueryPlanner {
     ) async throws(LeibrixError) -> T {
         let analysis = analysis(parsed, range, types)
         if case .change = parsed.statement, range == nil { try refuseNumericCondition(parsed, analysis) }
-        guard let analysis else { return try await plan(ParsedQuery(parsed, parsed.text, analysis: nil)) }
+        guard var analysis else { return try await plan(ParsedQuery(parsed, parsed.text, analysis: nil)) }
+        if let refusal = analysis.refusal { throw refusal }
+        if range != nil { analysis.forgetShownPadding() }
         func text(_ meanings: [Int: TokenMeaning]) -> SQLText {
             var text = parsed.text
             text.notes.meanings = Dictionary(uniqueKeysWithValues: meanings.map { ($0 + (range?.lowerBound ?? 0), $1) })

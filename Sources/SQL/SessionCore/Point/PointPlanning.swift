@@ -3,7 +3,6 @@
 internal import Analyzer
 package import Base
 package import Catalog
-internal import Collations
 package import Columnar
 internal import DuckDBKit
 internal import SQLPlanning
@@ -15,7 +14,7 @@ package struct PointPlanning: StatementWork {
 
     package init(context: StatementContext) { self.context = context }
 
-    private var hasLocale: Bool { context.server.collations.ofTables != CollationName.bytes }
+    private var collation: String { context.server.collations.ofTables }
 
     /// A query whose parameters and columns the analyzer can tell, planned without the engine; nil for any other.
     func analyzedPoint(_ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]) -> PreparedStatement? {
@@ -28,7 +27,7 @@ package struct PointPlanning: StatementWork {
         let point = PointStatement(
             parsed: parsed, text: text, clientTypes: types, parameterTypes: parameterTypes, plan: plan, general: .query(nil), version: context.planVersion,
             columns: columns,
-            privileges: [.select], hasLocale: hasLocale)
+            privileges: [.select], collation: collation)
         return PreparedStatement(
             text: text, parameterTypes: parameterTypes, outcome: .rows(columns), plan: StatementPlan.point(point),
             declaredParameters: analysis.declaredParameters(parameterTypes))
@@ -46,7 +45,7 @@ package struct PointPlanning: StatementWork {
         return PointStatement(
             parsed: parsed, text: text, clientTypes: types, parameterTypes: description.parameterTypes, plan: plan, general: .query(general),
             version: context.planVersion,
-            columns: general.columns, privileges: [.select], hasLocale: hasLocale)
+            columns: general.columns, privileges: [.select], collation: collation)
     }
 
     /// The query of an EXPLAIN as a point statement; nil where the engine answers it.
@@ -75,7 +74,7 @@ package struct PointPlanning: StatementWork {
         else { return nil }
         return PointStatement(
             parsed: parsed, text: text, clientTypes: types, parameterTypes: general.parameterTypes, plan: plan, general: .change(general), version: context.planVersion,
-            columns: general.returned ?? [], privileges: plan.privileges, hasLocale: hasLocale)
+            columns: general.returned ?? [], privileges: plan.privileges, collation: collation)
     }
 
     /// The evaluator knows PostgreSQL's meaning alone.

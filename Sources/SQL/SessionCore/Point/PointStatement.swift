@@ -49,7 +49,7 @@ package final class PointStatement: Sendable {
     init(
         parsed: ParsedQuery, text: StatementText, clientTypes: [DataType?], parameterTypes: [DataType], plan: PointPlan,
         general: General,
-        version: PlanVersion, columns: [ResultColumn], privileges: [TablePrivilege], hasLocale: Bool
+        version: PlanVersion, columns: [ResultColumn], privileges: [TablePrivilege], collation: String
     ) {
         self.parsed = parsed
         self.text = text
@@ -65,16 +65,18 @@ package final class PointStatement: Sendable {
         hasFixedLengths = tables.contains(where: \.definition.hasFixedLengths)
         tagOfOneRow = if case .change(let change) = general { Self.tag(change, rows: 1) } else { "" }
         usesLocalTime = plan.usesLocalTime
-        collationNeed = Self.collationNeed(parsed.text, tables, columns, hasLocale: hasLocale)
+        collationNeed = Self.collationNeed(parsed.text, tables, columns, standard: collation)
         readsAllRows = if case .select(let select) = plan, case .all = select.source.access { true } else { false }
     }
 
     private static func collationNeed(
-        _ text: SQLText, _ tables: [PointTable], _ results: [ResultColumn], hasLocale: Bool
+        _ text: SQLText, _ tables: [PointTable], _ results: [ResultColumn], standard: String
     )
         -> CollationNeed
     {
-        let isCollated: Bool = hasLocale || tables.contains { $0.definition.hasLocales }
+        if tables.contains(where: { $0.definition.mayNeedOwnCase(in: text, standard: standard) }) { return .always }
+        if CollationName.hasOwnCase(standard), text.mayDependOnCase { return .always }
+        let isCollated: Bool = standard != CollationName.bytes || tables.contains { $0.definition.hasLocales }
         guard isCollated || tables.contains(where: { $0.definition.mirror != nil }) else { return .never }
         var columns: [(name: String, type: DataType)] = results.map { (name: $0.name, type: $0.type) }
         for table in tables { columns += table.definition.columns.map { (name: $0.name, type: $0.type) } }
@@ -84,7 +86,8 @@ package final class PointStatement: Sendable {
             text.mayOrderText(plain: plain)
             || checks.contains { (try? SQLText($0))?.mayOrderText(plain: plain) != false }
         if isCollated, mayOrder { return .always }
-        return tables.contains { $0.definition.mirror != nil } ? .ofSource(mayOrder: mayOrder) : .never
+        let readsMirror: Bool = tables.contains { $0.definition.mirror != nil }
+        return readsMirror ? .ofSource(mayOrder: mayOrder || text.mayDependOnCase) : .never
     }
 
     func needsCollation(_ collations: CollationState) -> Bool {

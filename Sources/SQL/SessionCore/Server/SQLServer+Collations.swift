@@ -66,7 +66,7 @@ extension SQLServer {
     func announceCollations(of new: TableCatalog, after old: TableCatalog?, on connection: Connection)
         throws(LeibrixError)
     {
-        for macro in new.collationMacros(after: old, standard: collations.ofTables) {
+        for macro in new.collationMacros(after: old) {
             collations.expectInColumns()
             try connection.makeDialectMacro(macro)
         }
@@ -105,7 +105,7 @@ extension SQLServer {
             origins[dataset.spec.qualifiedName] = DatasetName(schema: path[0], name: path[1])
         }
         // A drop-in server's relations are collated from the moment in which they appear.
-        return checked.localized(origins, keepsSourceNames: record?.databaseAlias != nil)
+        return checked.localized(origins, standsIn: record?.databaseAlias != nil)
     }
 
     private func checkedCollations(_ encoded: String) throws(LeibrixError) -> DatabaseCollations {

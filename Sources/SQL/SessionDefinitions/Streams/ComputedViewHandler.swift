@@ -110,6 +110,7 @@ package struct ComputedViewHandler: StatementWork {
         -> [LeibrixError]
     {
         try await context.planner.requireByteOrder(parsed, range: create.query)
+        try await context.planner.requireDefaultOrder(parsed, range: create.query)
         var view = CreateView(name: create.name, orReplace: create.orReplace, query: create.query)
         (view.isMaterialized, view.columns) = (true, create.columns)
         let isStandalone: Bool =

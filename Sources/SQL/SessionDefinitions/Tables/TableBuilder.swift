@@ -40,7 +40,7 @@ struct TableBuilder {
         var column = TableColumn(attributeNumber: table.nextAttributeNumber, name: name, type: declared.type, modifier: declared.modifier)
         table.nextAttributeNumber += 1
         (column.userType, column.elementType) = (declared.userType, declared.elementType)
-        column.collation = syntax.type.collation
+        column.collation = syntax.type.collation ?? (syntax.type.name == "name" ? "C" : nil)
         column.isNotNull = syntax.isNotNull ?? false
         column.defaultSQL = syntax.defaultValue.map(defaultSQL)
         column.generatedSQL = syntax.generated.map { text.string($0) }

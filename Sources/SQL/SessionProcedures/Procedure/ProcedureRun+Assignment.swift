@@ -2,6 +2,7 @@
 // long is refused where a cast would cut it.
 internal import Base
 internal import Catalog
+internal import Collations
 internal import Columnar
 internal import SQLSyntax
 internal import SessionCore
@@ -68,6 +69,24 @@ extension ProcedureRun {
             throw LeibrixError(.typeMismatch, "cannot assign non-composite value to a record variable", hint: "Write ROW(…).")
         }
         try await put(values, fields, in: targets)
+    }
+
+    /// A record's fields get the collations of the tables' columns that they are.
+    func put(_ row: [Value]?, of answer: ProcedureAnswer, in targets: [ProcedureTarget]) async throws(LeibrixError) {
+        try await put(row, answer.fields, in: targets)
+        guard session.server.collations.mayBeInColumns, targets.count == 1,
+            case (let place, nil) = try found(targets[0]), case .record = variables[place].shape
+        else { return }
+        for (field, column) in answer.columns.enumerated() {
+            variables[place].fields[field].collation = collation(
+                ofTable: column.tableOID, attribute: column.attributeNumber)
+        }
+    }
+
+    /// `attribute` counts a table's columns from 1, as clients are told.
+    func collation(ofTable table: UInt32, attribute: Int16) -> String? {
+        let columns: [TableColumn] = session.context.tableCatalog.table(TableID(rawValue: table))?.columns ?? []
+        return columns.indices.contains(Int(attribute) - 1) ? columns[Int(attribute) - 1].engineCollation : nil
     }
 
     /// A row to one record, or to a variable a column; nil is no row.

@@ -34,7 +34,7 @@ extension ProcedureRun {
         let number = if let count { String(try await number(count)) } else { "" }
         let answer = try await session.answer(to: "\(targets == nil ? "MOVE" : "FETCH") \(direction) \(number) FROM \(try portal(name))")
         try await take(answer, nil)
-        if let targets { try await put(answer.rows.first, answer.fields, in: targets) }
+        if let targets { try await put(answer.rows.first, of: answer, in: targets) }
         return answer.count > 0
     }
 

@@ -1,6 +1,8 @@
 // Expressions, variables and statements of a block.
+internal import Analyzer
 internal import Base
 internal import Catalog
+internal import Collations
 internal import Columnar
 internal import DuckDBKit
 internal import SQLSyntax
@@ -94,7 +96,11 @@ extension ProcedureRun {
             variables.declare(name, made)
         case .value(let type, let initial):
             let given = try initial.map { range throws(LeibrixError) in try expression(range) }
-            try await declare(name, try blank(type, name: name), as: given)
+            var made: ProcedureVariable = try blank(type, name: name)
+            if let written = variable.collation, !made.isRow {
+                made.fields[0].collation = try CollationName.ofBody(written)
+            }
+            try await declare(name, made, as: given)
             let place = try found(ProcedureTarget([name])).place
             variables[place].isConstant = variable.isConstant
             variables[place].isNotNull = variable.isNotNull
@@ -113,7 +119,8 @@ extension ProcedureRun {
         if let names = Names.columnNames(ofType: type), let (place, count) = variables.find(names) {
             let other = variables[place]
             let fields = other.fields.filter { names.count == count || $0.name == names[count] }.map {
-                ProcedureVariable.Field(name: $0.name, type: $0.type, value: .null, limits: $0.limits)
+                ProcedureVariable.Field(
+                    name: $0.name, type: $0.type, value: .null, limits: $0.limits, collation: $0.collation)
             }
             if !fields.isEmpty { return ProcedureVariable(shape: names.count == count ? other.shape : .plain, fields: fields) }
         }
@@ -121,6 +128,12 @@ extension ProcedureRun {
         guard resolved.fields.isEmpty else { return .row(of: resolved.fields, nil) }
         var made = ProcedureVariable.plain(resolved.sql, .null)
         if let name { made.fields[0].limits = try session.context.names.limits(ofType: type, name: name) }
+        if let names = Names.columnNames(ofType: type), names.count > 1 {
+            let (schema, table): (String?, String) = (names.dropLast(2).last, names[names.count - 2])
+            let found = session.context.planner.namespace.relation(schema: schema, name: table)
+            let origin = found?.columns.first { $0.name == names.last }?.origin
+            made.fields[0].collation = origin.flatMap { collation(ofTable: $0.relation, attribute: $0.attribute) }
+        }
         return made
     }
 
@@ -175,7 +188,7 @@ extension ProcedureRun {
         if setsFound { setFound(answer.count > 0) }
         guard let into else { return }
         if into.isStrict, answer.rows.count != 1 { throw Self.notOneRow(answer) }
-        try await put(answer.rows.first, answer.fields, in: into.targets)
+        try await put(answer.rows.first, of: answer, in: into.targets)
     }
 
     private static func notOneRow(_ answer: ProcedureAnswer) -> LeibrixError {

@@ -36,8 +36,7 @@ package final class ProcedureRun: @unchecked Sendable {
     init(session: SQLSession, text: SQLText, control: StatementControl, function: FunctionDefinition? = nil) {
         (self.session, self.text, self.control, self.function) = (session, text, control, function)
         memory = session.makeReservation()
-        // In DO the variable has always counted, and programs rely on that.
-        conflictRule = function == nil ? .variable : function?.language == "sql" ? .column : .error
+        conflictRule = function?.language == "sql" ? .column : .error
         variables.open(label: function?.name)
         if function?.language != "sql" { variables.declare("found", .plain("boolean", false)) }
     }
@@ -190,11 +189,11 @@ package final class ProcedureRun: @unchecked Sendable {
             let answer = try await session.answer(to: sql(source))
             // A loop's record needs no declaration.
             if targets.count == 1, variables.find(targets[0].names) == nil { variables.declare(targets[0].names[0], ProcedureVariable(shape: .record, fields: [])) }
-            if answer.rows.isEmpty { try await put(nil, answer.fields, in: targets) }
+            if answer.rows.isEmpty { try await put(nil, of: answer, in: targets) }
             var rows = answer.rows[...]
             return try await turns(label, body) { () async throws(LeibrixError) in
                 guard let row = rows.popFirst() else { return false }
-                try await put(row, answer.fields, in: targets)
+                try await put(row, of: answer, in: targets)
                 return true
             }
         case .cursor(let name, let cursor, let arguments):

@@ -2,6 +2,7 @@
 // every kind of statement takes.
 internal import Base
 package import Catalog
+internal import Collations
 package import Columnar
 internal import DuckDBKit
 internal import SQLSyntax
@@ -18,8 +19,15 @@ package struct ProcedureVariable {
             // A char(n) is read with its blanks.
             didSet { if let limits, case .fixedLength? = limits.modifier { type = limits.declaredType } }
         }
+        /// As the engine names it. nil for the database's.
+        var collation: String?
 
-        var sql: String { ProcedureText.cast(value.splitText ?? value.duckDBLiteral, to: type) }
+        var sql: String {
+            let constant: String = ProcedureText.cast(value.splitText ?? value.duckDBLiteral, to: type)
+            return collation.map { CollationName.column(constant, of: $0) } ?? constant
+        }
+
+        var isText: Bool { ["char", "text"].contains { type.lowercased().contains($0) } }
     }
 
     enum Shape {
@@ -68,7 +76,9 @@ package struct ProcedureVariable {
 
     package static func row(of columns: [TableColumn], _ values: [Value]?) -> ProcedureVariable {
         var made = row(columns.map { DataType.Field($0.name, $0.type) }, values)
-        for (place, column) in columns.enumerated() { made.fields[place].limits = column.ifLimited }
+        for (place, column) in columns.enumerated() {
+            (made.fields[place].limits, made.fields[place].collation) = (column.ifLimited, column.engineCollation)
+        }
         return made
     }
 
@@ -113,6 +123,8 @@ package struct ProcedureVariables {
     private var scopes: [Scope] = []
     private var all: [ProcedureVariable] = []
     private(set) var memoryBytes: Int = 0
+    /// That of a function's arguments, which its parameters and its other variables of text get.
+    var collation: String?
 
     package mutating func open(label: String? = nil) { scopes.append(Scope(label: label, first: all.count)) }
     mutating func close() {
@@ -122,6 +134,10 @@ package struct ProcedureVariables {
     }
 
     package mutating func declare(_ name: String, _ variable: ProcedureVariable) {
+        var variable: ProcedureVariable = variable
+        if !variable.isRow, let collation, variable.fields[0].collation == nil, variable.fields[0].isText {
+            variable.fields[0].collation = collation
+        }
         declare(name, at: all.count)
         all.append(variable)
         memoryBytes += variable.memoryBytes

@@ -20,6 +20,9 @@ extension SQLSession {
         let result = try await run(function, control) { (run) async throws(LeibrixError) in
             run.result.polymorphic = PolymorphicTypes.resolved(
                 arguments, given.dropFirst(arguments.count).compactMap { $0 })
+            // The engine puts it behind the arguments and the types of the polymorphic ones.
+            let count: Int = arguments.count + arguments.count { PolymorphicTypes.has($0.engineType) }
+            run.variables.collation = given.count > count ? given[count] : nil
             var values = given[...]
             for (place, parameter) in function.parameters.enumerated() {
                 let isGiven = parameter.mode != .table && (parameter.mode != .output || function.isProcedure)

@@ -2,6 +2,7 @@
 // the source holds up no mirror.
 internal import Base
 internal import Catalog
+internal import Columnar
 internal import Mirrors
 
 extension LeibrixError {
@@ -47,6 +48,9 @@ extension SourceConnection {
             if keepsDefinitions, let declared = Self.typeName(row[17]), let base = Self.typeName(row[18]) {
                 column.keepType(
                     declared: declared, base: base, isArray: row[14] != "0", moneyScale: UInt8(row[19]) ?? 2)
+            } else if row[14] == "0", let base = Self.typeName(row[18]), base.kind == "b", base.path[1] == "citext" {
+                // As text it would be compared by its case.
+                column.type = .citext
             }
             // Stored values rely on their expression.
             if !row[15].isEmpty { column.invariants.insert(row[15]) }

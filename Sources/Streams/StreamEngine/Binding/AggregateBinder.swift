@@ -13,6 +13,8 @@ struct AggregateBinder {
     private let retracts: Bool
     /// Sums of DOUBLE recover from what is taken back.
     private let isExact: Bool
+    /// The order of all calls that collect values and name none, so that their results pair up.
+    var commonOrder: Expression?
 
     init(_ binder: Binder, keys: [Scalar], retracts: Bool = false, hasPlainSums: Bool = false) {
         self.binder = binder
@@ -48,7 +50,13 @@ struct AggregateBinder {
         bare.alias = nil
         bare.location = nil
         if let index = known[bare] { return (index, resultTypes[index]) }
-        if Self.joins.contains(call.name) { return try join(call, bare) }
+        if Self.joins.contains(call.name) {
+            var ordered: FunctionCall = call
+            if let commonOrder, Self.collectsUnordered(call) {
+                ordered.order = [OrderKey(commonOrder, direction: .ascending, nulls: .last)]
+            }
+            return try join(ordered, bare)
+        }
         guard call.order.isEmpty else { throw Binder.unsupported("ORDER BY inside \(call.name)()", expression) }
         if let aggregate = binder.scope.library?.aggregate(named: call.name) {
             layout.add(try foreign(aggregate, call, expression))
@@ -106,6 +114,28 @@ struct AggregateBinder {
     }
 
     private static let joins: Set<String> = ["string_agg", "group_concat", "listagg", "list", "array_agg"]
+
+    private static func collectsUnordered(_ call: FunctionCall) -> Bool {
+        joins.contains(call.name) && call.order.isEmpty && !call.isDistinct && !call.arguments.isEmpty
+    }
+
+    /// A text of all that the expressions collect in no order. Rows that it does not tell apart give equal values to
+    /// each call. nil where they collect one value at most, which is then its own order.
+    static func commonOrder(of expressions: [Expression]) -> Expression? {
+        var values: [Expression] = []
+        var open: [Expression] = expressions.reversed()
+        while let expression = open.popLast() {
+            if case .call(let call) = expression.kind, collectsUnordered(call) {
+                if !values.contains(call.arguments[0]) { values.append(call.arguments[0]) }
+            } else if case .window = expression.kind {
+                continue
+            } else {
+                open += expression.children.reversed()
+            }
+        }
+        guard values.count > 1 else { return nil }
+        return Expression(.cast(Expression(.call(FunctionCall("json_array", values))), .varchar, isTry: false))
+    }
 
     /// string_agg(text, separator) and array_agg(value): every value is kept, in its order.
     private mutating func join(_ call: FunctionCall, _ expression: Expression) throws(LeibrixError) -> (index: Int, type: DataType) {

@@ -5,6 +5,7 @@ internal import SQLPlanning
 extension Binder {
     /// What the dialect has marked in a tree, to be looked at when its type is known; nil for other calls, and for what is the library's.
     func marked(_ call: FunctionCall, _ expression: Expression) throws(LeibrixError) -> Scalar? {
+        if call.name == "lbx_numeric", let value = call.arguments.first { try requireAllDigits(of: value, expression) }
         guard call.arguments.count == 1, ["lbx_scaled", "lbx_gathered", "lbx_distinct"].contains(call.name) else { return nil }
         let plain = try bind(call.arguments[0])
         // The argument of count(DISTINCT …): an exact stream makes its key itself.
@@ -13,6 +14,16 @@ extension Binder {
         let hasScales = plain.type.isFixedPoint && !plain.type.isInteger || plain.type == .numeric && scope.library?.provesDigits == true
         guard scope.isExact, hasScales, let own = try foreign(expression), own.type == .numeric else { return plain }
         return own
+    }
+
+    /// For a cast to numeric. Unless a stream is exact, that has ten decimals and no NaN.
+    private func requireAllDigits(of value: Expression, _ cast: Expression) throws(LeibrixError) {
+        guard !scope.isExact, scope.planVersion.isAtLeast(.sixth), let scalar = try? bind(value), scalar.hasColumns,
+            scalar.type.isFloating || scalar.type.laneKind == .text
+        else { return }
+        throw LeibrixError(
+            .notSupported, "this stream cannot hold all digits of a cast from \(scalar.type) to numeric",
+            hint: "Cast to numeric(p, s).", position: cast.location.map { $0 + 1 })
     }
 
     /// An expression that the engine has no instructions for, evaluated by the library; nil where that has it neither. Throws for what is no value that a

@@ -21,6 +21,14 @@ extension Binder {
         // A moment and a constant interval.
         if call.name == "-" || call.name == "+", let moved = try bindTimeArithmetic(plain, expression) { return moved }
         if call.name == "date_trunc", call.arguments.count == 2, try bind(call.arguments[1]).type.isTimestamp { return try bindCall(plain, expression) }
+        if call.name == "upper" {
+            // The state of an older stream has the capital sharp s.
+            let made: Scalar = try bindCall(plain, expression)
+            guard scope.planVersion.isAtLeast(.sixth), case .call(.upper, let text, let type) = made else {
+                return made
+            }
+            return .call(.postgresUpper, text, type)
+        }
         var arguments: [Scalar] = []
         for argument in call.arguments { arguments.append(try bind(argument)) }
         // The engine would compute with more digits than a real has.

@@ -15,7 +15,9 @@ extension Scope {
 
     /// A value whose bytes are equal and sort as this one's values do; NULL for NULL.
     func key(_ scalar: Scalar) throws(LeibrixError) -> Scalar {
-        needsKey(scalar.type) ? try computed("CASE WHEN c0 IS NOT NULL THEN system.pg_catalog.lbx_order_key(c0) END", [scalar]) : scalar
+        guard needsKey(scalar.type) else { return scalar }
+        let function: String = planVersion.isAtLeast(.sixth) ? "lbx_sort_key" : "lbx_order_key"
+        return try computed("CASE WHEN c0 IS NOT NULL THEN system.pg_catalog.\(function)(c0) END", [scalar])
     }
 
     /// Whether a conversion between these types depends on the stream's zone. Older plans convert in UTC, and their

@@ -41,6 +41,12 @@ final class AggregateCollector {
         return binder
     }
 
+    /// Before they are bound.
+    func expect(_ expressions: [Expression]) {
+        guard input.scope.planVersion.isAtLeast(.sixth) else { return }
+        builder.commonOrder = AggregateBinder.commonOrder(of: expressions)
+    }
+
     func bind(_ expression: Expression) throws(LeibrixError) -> Scalar { try binder.bind(expression) }
     func boolean(_ expression: Expression) throws(LeibrixError) -> Scalar { try binder.boolean(expression) }
 

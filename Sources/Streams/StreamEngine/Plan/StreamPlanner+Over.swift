@@ -138,6 +138,9 @@ struct OverCollector {
                 throw refusal("\(call.name)() OVER", "row_number, rank, dense_rank, lag, lead, first_value, last_value, nth_value and aggregates are.", location)
             }
             let frame = try frame(window, location)
+            if binder.scope.planVersion.isAtLeast(.sixth) {
+                aggregates[frame].commonOrder = window.order.first?.expression
+            }
             let (result, type) = try aggregates[frame].add(call, Expression(.call(call), location: location))
             return (.aggregate(frame: frame, result: result), type)
         }

@@ -157,6 +157,7 @@ extension StreamPlanner {
         let bound = windowCall == nil ? boundKey(scalars, relation) : nil
         windowCall = windowCall ?? bound?.window
         let aggregates = AggregateCollector(binder, keys: scalars, window: windowCall, planner: self, relation: relation)
+        aggregates.expect(list + [select.having].compactMap { $0 })
         for key in absent { aggregates.absent.append(try binder.bind(key)) }
         let asking = try answers(list + [select.having].compactMap { $0 }, tables, behind: aggregates)
         var outputs: [Scalar] = []

@@ -48,7 +48,7 @@ enum MoreText: UInt8, BitwiseCopyable, Hashable, Sendable {
     case reverse, repeated, padLeft, padRight, code, unicode, char, bytes, trimSet, translate, glob, hex, levenshtein, timeText
 }
 enum TextFunction: UInt8, BitwiseCopyable {
-    case concat, lower, upper, simpleLower, simpleUpper, length
+    case concat, lower, upper, simpleLower, simpleUpper, postgresUpper, length
     case substring, trim, trimLeft, trimRight, contains, startsWith, endsWith, like, replace, splitPart, position, json,
         hash
 }

@@ -4,7 +4,7 @@ internal import Glibc
 extension Program {
     func runText(_ function: TextFunction, _ instruction: Instruction, _ count: Int) {
         switch function {
-        case .simpleLower, .simpleUpper: copyNulls(instruction, count)
+        case .simpleLower, .simpleUpper, .postgresUpper: copyNulls(instruction, count)
         case .lower, .upper, .length, .trim, .trimLeft, .trimRight: copyNulls(instruction, count)
         case .hash: return hashTexts(instruction, count)
         case .json: return runJSON(instruction, count)
@@ -21,8 +21,9 @@ extension Program {
             case .concat: out.texts[row] = joined(text, b.texts[row])
             case .lower: out.texts[row] = cased(text, upper: false)
             case .upper: out.texts[row] = cased(text, upper: true)
-            case .simpleLower: out.texts[row] = cased(text, upper: false, isSimple: true)
-            case .simpleUpper: out.texts[row] = cased(text, upper: true, isSimple: true)
+            case .simpleLower: out.texts[row] = cased(text, upper: false, .simple)
+            case .simpleUpper: out.texts[row] = cased(text, upper: true, .simple)
+            case .postgresUpper: out.texts[row] = cased(text, upper: true, .postgres)
             case .trim: out.texts[row] = trimmed(text, left: true, right: true)
             case .trimLeft: out.texts[row] = trimmed(text, left: true, right: false)
             case .trimRight: out.texts[row] = trimmed(text, left: false, right: true)
@@ -77,10 +78,10 @@ extension Program {
     }
 
     /// Letters of ASCII here, eight at a time, all others the long way.
-    private func cased(_ text: TextRef, upper: Bool, isSimple: Bool = false) -> TextRef {
+    private func cased(_ text: TextRef, upper: Bool, _ mapping: CaseMapping = .full) -> TextRef {
         let others: UInt64 = 0x8080_8080_8080_8080
         if text.isInline {
-            if (text.head >> 32 | text.tail) & others != 0 { return long(text, upper, isSimple) }
+            if (text.head >> 32 | text.tail) & others != 0 { return long(text, upper, mapping) }
             let length = text.head & 0xFFFF_FFFF
             return TextRef(head: length | Self.cased(text.head & ~0xFFFF_FFFF, upper), tail: Self.cased(text.tail, upper))
         }
@@ -91,21 +92,24 @@ extension Program {
         while index < count {
             let at = min(index, count - 8)
             let word = bytes.word(at, as: UInt64.self)
-            if word & others != 0 { return long(text, upper, isSimple) }
+            if word & others != 0 { return long(text, upper, mapping) }
             place.store(Self.cased(word, upper), at: at)
             index += 8
         }
         return TextRef.over(place, count: count)
     }
 
-    /// Simple case mapping is that of a SELECT: one character for one. The full mapping makes "SS" of "ß".
-    private func long(_ text: TextRef, _ upper: Bool, _ isSimple: Bool) -> TextRef {
-        guard isSimple else { return scratch.text(upper ? text.string.uppercased() : text.string.lowercased()) }
+    /// A SELECT maps one character to one. In capitals "ß" is "SS" in full, "ẞ" for DuckDB, and itself for PostgreSQL.
+    private enum CaseMapping { case full, simple, postgres }
+
+    private func long(_ text: TextRef, _ upper: Bool, _ mapping: CaseMapping) -> TextRef {
+        if mapping == .full { return scratch.text(upper ? text.string.uppercased() : text.string.lowercased()) }
         var mapped = String.UnicodeScalarView()
         for scalar in text.string.unicodeScalars {
             var image = upper ? scalar.properties.uppercaseMapping : scalar.properties.lowercaseMapping
             if image.unicodeScalars.count > 1 {
-                image = scalar == "ß" ? "ẞ" : scalar == "İ" ? "i" : scalar.properties.titlecaseMapping
+                let sharpS: String = mapping == .postgres ? "ß" : "ẞ"
+                image = scalar == "ß" ? sharpS : scalar == "İ" ? "i" : scalar.properties.titlecaseMapping
             }
             // DuckDB's tables are those of Unicode 15.
             let isKnown = scalar.isASCII || image.unicodeScalars.allSatisfy { $0.properties.age?.major ?? 0 <= 15 }

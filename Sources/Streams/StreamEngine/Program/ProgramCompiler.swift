@@ -157,7 +157,7 @@ struct ProgramCompiler {
         .and: .and, .or: .or, .not: .not, .isNull: .isNull, .isNotNull: .isNotNull,
     ]
     private static let texts: [ScalarFunction: TextFunction] = [
-        .simpleLower: .simpleLower, .simpleUpper: .simpleUpper,
+        .simpleLower: .simpleLower, .simpleUpper: .simpleUpper, .postgresUpper: .postgresUpper,
         .concat: .concat, .lower: .lower, .upper: .upper, .length: .length, .substring: .substring, .trim: .trim,
         .trimLeft: .trimLeft, .trimRight: .trimRight, .contains: .contains, .startsWith: .startsWith, .endsWith: .endsWith,
         .like: .like, .replace: .replace, .splitPart: .splitPart, .position: .position,

@@ -147,7 +147,7 @@ enum ScalarFunction: Hashable, Sendable {
     case equal, notEqual, less, lessOrEqual, greater, greaterOrEqual
     case and, or, not, isNull, isNotNull, isDistinct, isNotDistinct
     case floor, ceil, round, truncate, squareRoot, naturalLog, log10, log2, exponential, power, sign
-    case concat, lower, upper, simpleLower, simpleUpper, length
+    case concat, lower, upper, simpleLower, simpleUpper, postgresUpper, length
     case substring, trim, trimLeft, trimRight, contains, startsWith, endsWith, like, replace, splitPart, position
     /// Of a JSON text and a path's steps.
     case jsonText, jsonValue, jsonLength

@@ -92,11 +92,20 @@ struct QueryInputs {
             return !name.lowercased().hasPrefix("json") && words.contains(column.name)
         }
         try follow(&object, words, isExact: isOfTables || readsNumerics || readsOwnTypes)
-        guard readsNumerics || readsOwnTypes, !isOfTables else { return }
-        // Joins of events test one pair at a time, which is too slow with numerics of any size.
-        if isPostgres, !serialized.contains("\"join_type\""), (try? host.explainUnmade(object)) != nil { return }
-        try follow(&object, words, isExact: false)
-        object.meaning?.roundsNumerics = readsNumerics
+        if isOfTables || isPostgres && readsOwnTypes { return }
+        if readsNumerics || readsOwnTypes {
+            // Joins of events test one pair at a time, which is too slow with numerics of any size.
+            if isPostgres, !serialized.contains("\"join_type\""), (try? host.explainUnmade(object)) != nil { return }
+            try follow(&object, words, isExact: false)
+            object.meaning?.roundsNumerics = readsNumerics
+        }
+        if isPostgres, serialized.contains("numeric"), losesDigits(object) { try follow(&object, words, isExact: true) }
+    }
+
+    /// Whether the planner refuses a cast to numeric that only an exact stream can hold.
+    private func losesDigits(_ object: StreamObject) -> Bool {
+        do throws(LeibrixError) { _ = try host.explainUnmade(object) } catch { return error.code == .notSupported }
+        return false
     }
 
     private func follow(_ object: inout StreamObject, _ words: MentionedNames, isExact: Bool) throws(LeibrixError) {

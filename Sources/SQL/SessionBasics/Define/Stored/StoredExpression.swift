@@ -117,9 +117,28 @@ extension SequenceDefinition {
 }
 
 extension StoredExpression {
-    package static func engineText(_ sql: String) -> String {
-        guard let text = try? SQLText(sql), let rewritten = try? text.forEngine() else { return sql }
-        return rewritten.assemble(session: { _ in "NULL" }).sql
+    /// `table` is that of whose rows it is an expression.
+    package static func engineText(_ sql: String, over table: TableDefinition? = nil) -> String {
+        guard var text = try? SQLText(sql) else { return sql }
+        if let table { text.notes.meanings = padding(in: sql, over: table) }
+        return (try? text.forEngine())?.assemble(session: { _ in "NULL" }).sql ?? sql
+    }
+
+    /// Where it sees the trailing blanks of a char(n), which the values of a new row do not tell the engine.
+    private static func padding(in sql: String, over table: TableDefinition) -> [Int: TokenMeaning] {
+        let columns: [AnalyzedColumn] = table.columns.map { column in
+            AnalyzedColumn(name: column.name, type: column.declared.map { SQLType($0.oid, modifier: $0.modifier) })
+        }
+        let head: String = "SELECT "
+        guard columns.contains(where: { $0.type?.oid == PostgresOID.bpchar }),
+            let syntax = StatementSyntax(head + sql + "\nFROM \(sqlIdentifier(table.name))")
+        else { return [:] }
+        let namespace = Namespace(TableCatalog(), searchPath: ["public"]) { _, _ in columns }
+        var meanings: [Int: TokenMeaning] = [:]
+        for (position, meaning) in QueryAnalyzer.analyze(syntax, in: namespace).meanings {
+            if case .padded(_, isOnlyShown: false) = meaning { meanings[position - head.utf8.count] = meaning }
+        }
+        return meanings
     }
 }
 

@@ -11,12 +11,13 @@ struct ColumnCollations: StatementWork {
     func follow(_ statement: SQLText, from earlier: TableCatalog) async throws(LeibrixError) {
         let (catalog, standard): (TableCatalog, String) = (context.tableCatalog, context.server.collations.ofTables)
         let hasLocale: Bool = standard != CollationName.bytes
-        if statement.mayCollate { context.server.collations.expectInColumns() }
-        guard hasLocale || context.server.collations.mayBeInColumns else { return }
-        func isCollated(_ table: TableDefinition) -> Bool {
-            hasLocale || table.columns.contains { $0.collation != nil }
+        // A column of type name has one without a clause.
+        let mayHaveName: Bool = statement.tokens.contains { statement.isWord($0, "name") }
+        if statement.mayCollate || mayHaveName && catalog.tables.contains(where: \.hasColumnCollations) {
+            context.server.collations.expectInColumns()
         }
-        let collated: [TableDefinition] = catalog.tables.filter(isCollated)
+        guard hasLocale || context.server.collations.mayBeInColumns else { return }
+        let collated: [TableDefinition] = catalog.tables.filter { hasLocale || $0.hasColumnCollations }
         for table in collated where table != earlier.table(table.id) {
             try table.checkCollations(standard: standard)
             try await context.run(

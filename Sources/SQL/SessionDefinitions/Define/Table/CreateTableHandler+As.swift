@@ -1,6 +1,7 @@
 internal import Analyzer
 internal import Base
 internal import Catalog
+internal import Collations
 internal import Columnar
 internal import Doorway
 internal import SQLSyntax
@@ -49,6 +50,7 @@ extension CreateTableHandler {
                 table.columns[index].modifier = declared.oid == 1_042 ? .fixedLength(length) : length > 0 ? .length(length) : .anyLength
             }
         }
+        try await keepCollations(of: plan, in: &table)
         if table.columns.map(\.type) != plan.description.columns.map(\.type.stored) {
             let writer = ChangeHandler(context).changeText(table, ChangeTarget(name: create.name, range: 0..<0), parsed)
             let parts = try writer.select(from: [.source(query)], Array(table.columns.indices), nil)
@@ -63,6 +65,19 @@ extension CreateTableHandler {
         if create.onCommitDelete { context.work.onCommit[made.id] = .deleteRows }
         let count = try await fill(made, from: create.withData ? plan : nil, control)
         return Defined(tag: create.withData ? "SELECT \(count)" : "CREATE TABLE AS")
+    }
+
+    private func keepCollations(of plan: EnginePlan, in table: inout TableDefinition) async throws(LeibrixError) {
+        for case (let place, let name?) in try await context.planner.collations(of: plan, []).enumerated()
+        where !name.isEmpty && [.varchar, .list(.varchar)].contains(table.columns[place].type) {
+            guard let written = CollationName.written(name) else {
+                throw LeibrixError(
+                    .notSupported, "column \"\(table.columns[place].name)\" cannot have its source's collation",
+                    hint: "Select it with COLLATE \"C\", or with a deterministic collation.")
+            }
+            table.columns[place].collation = written
+            context.server.collations.expectInColumns()
+        }
     }
 
     /// The user's type that a result column has, which the new column must follow when it is altered or dropped.

@@ -2,6 +2,7 @@
 // casts to it work anywhere in an expression. `Names+Namesakes` tells apart those of one name in several schemas.
 internal import Base
 internal import Catalog
+internal import Collations
 internal import Columnar
 internal import DuckDBKit
 internal import SQLSyntax
@@ -77,6 +78,12 @@ struct TypeHandler: StatementWork {
         let (schema, last) = try freeTypeName(name)
         var builder = try await CreateTableHandler(context).builder(
             of: TableDefinition(id: TableID(0), schema: schema, name: last, columns: [], owner: context.user.name), [column], parsed)
+        // The grammar takes only "C", which is the order of a database without a locale.
+        if column.type.collation != nil, context.server.collations.ofTables != CollationName.bytes {
+            throw LeibrixError(
+                .notSupported, "a domain cannot have another collation than its database",
+                hint: "Write COLLATE in the definition of each column of this type.", position: column.type.position)
+        }
         try builder.add(column)
         let made = builder.table.columns[0]
         guard made.elementType == nil, builder.sequences.isEmpty else {
