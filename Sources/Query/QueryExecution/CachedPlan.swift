@@ -15,7 +15,7 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     private var openVersion: UInt64 = 0
     /// It has functions whose statements the session runs. With parameters that may show only when it is executed.
     package var callsSession = false
-    package var named = AskedNames()
+    package var named = ReferencedObjects()
     package var facts: QueryFacts?
     package var planningNanos: Int = 0
     /// Of the large constants that planning has computed.
@@ -42,7 +42,7 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     static func prepare(
         _ sql: String, _ replan: ReplanOptions, as part: PlanPart, _ shaped: ShapedText?, on connection: Connection
     ) throws(LeibrixError) -> CachedPlan {
-        var (names, facts): (AskedNames, QueryFacts?) = (AskedNames(), nil)
+        var (names, facts): (ReferencedObjects, QueryFacts?) = (ReferencedObjects(), nil)
         let plan: CachedPlan = try connection.namesAsked(into: &names) { () throws(LeibrixError) in
             try connection.noteFacts(in: &facts) { () throws(LeibrixError) in
                 try connection.binding(part) { () throws(LeibrixError) in

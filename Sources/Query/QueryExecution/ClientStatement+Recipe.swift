@@ -47,7 +47,7 @@ extension ClientStatement {
 
     /// Binds it without acceleration.
     func inspect(on connection: Connection, admission: AggregateAdmission) throws(LeibrixError) -> (
-        QueryFacts, AskedNames
+        QueryFacts, ReferencedObjects
     ) {
         var plain: ExecutionProfile = profile
         plain.accelerates = false
@@ -55,7 +55,7 @@ extension ClientStatement {
         try executor.apply(plain)
         let plan: any QueryPlan = try executor.plan(sql, replan).plan
         plan.prepared.needsValues()
-        var named: AskedNames = AskedNames()
+        var named: ReferencedObjects = ReferencedObjects()
         let facts: QueryFacts? = try connection.namesAsked(into: &named) { () throws(LeibrixError) in
             try plan.bind(parameters, tableRows: 1, on: connection)
         }

@@ -327,7 +327,7 @@ package final class Engine: Sendable {
     {
         guard let requireReadable = request.requireReadable else { return try route(plan, request, executor) }
         try requireReadable(plan.named)
-        var names = AskedNames()
+        var names = ReferencedObjects()
         defer { if !plan.named.covers(names) { plan.named = names } }
         do throws(LeibrixError) {
             let result = try executor.connection.namesAsked(into: &names) { () throws(LeibrixError) in

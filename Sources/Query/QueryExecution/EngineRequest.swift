@@ -150,7 +150,7 @@ package struct EngineRequest: Sendable {
     /// A cached plan must not be used.
     var plansAnew: Bool = false
     /// Throws where the user may not read what the plan turns out to; nil for an administrator.
-    package var requireReadable: (@Sendable (AskedNames) throws(LeibrixError) -> Void)?
+    package var requireReadable: (@Sendable (ReferencedObjects) throws(LeibrixError) -> Void)?
     /// Of a query that reads datasets, or aggregates a large table.
     package var routed: RoutedQuery?
     var observed: ObservedRun?
@@ -164,7 +164,7 @@ package struct EngineRequest: Sendable {
     package init(
         text: EngineText, profile: ExecutionProfile, parameters: [Int: (value: Value, type: DataType)],
         expected: [DataType.Field]?, scanToken: UInt64 = 0,
-        requireReadable: (@Sendable (AskedNames) throws(LeibrixError) -> Void)? = nil
+        requireReadable: (@Sendable (ReferencedObjects) throws(LeibrixError) -> Void)? = nil
     ) {
         (self.text, self.profile, self.parameters, self.expected) = (text, profile, parameters, expected)
         (self.scanToken, self.requireReadable) = (scanToken, requireReadable)

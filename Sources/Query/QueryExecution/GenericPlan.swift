@@ -27,7 +27,7 @@ final class GenericPlan: QueryPlan {
     }
 
     let prepared: CachedPlan
-    var named: AskedNames
+    var named: ReferencedObjects
     var planningNanos: Int = 0
     /// The values of the slots that stand for literals, for the next run.
     var literals: QueryParameters = [:]
@@ -52,7 +52,7 @@ final class GenericPlan: QueryPlan {
         throws(Obstacle)
     {
         comparedTypes = prepared.parameterTypes
-        var (names, found): (AskedNames, QueryFacts?) = (AskedNames(), nil)
+        var (names, found): (ReferencedObjects, QueryFacts?) = (ReferencedObjects(), nil)
         var reason: String? = Obstacle.needsValues.reason
         try? connection.namesAsked(into: &names) { () throws(LeibrixError) in
             try connection.noteFacts(in: &found) { () throws(LeibrixError) in

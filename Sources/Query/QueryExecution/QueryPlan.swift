@@ -11,7 +11,7 @@ package protocol QueryPlan: AnyObject {
     /// Type by number.
     var parameterTypes: [Int: DataType?] { get }
     /// What it was found to read, whenever it was bound.
-    var named: AskedNames { get set }
+    var named: ReferencedObjects { get set }
     /// Of its last bind; nil on an instance that collects none.
     var facts: QueryFacts? { get }
     /// The CPU time of making it, until its first execution takes that over.

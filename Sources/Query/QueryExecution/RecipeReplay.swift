@@ -12,9 +12,9 @@ internal import StoredSubqueries
 package struct RoleAccess {
     let policies: [RowPolicy]
     let trust: Trust
-    let mayRead: (AskedNames) -> Bool
+    let mayRead: (ReferencedObjects) -> Bool
 
-    package init(policies: [RowPolicy], trust: Trust, mayRead: @escaping (AskedNames) -> Bool) {
+    package init(policies: [RowPolicy], trust: Trust, mayRead: @escaping (ReferencedObjects) -> Bool) {
         (self.policies, self.trust, self.mayRead) = (policies, trust, mayRead)
     }
 }
@@ -95,7 +95,7 @@ struct RecipeReplay: Sendable {
         -> RerunInput
     {
         let deadline: UInt64 = Reruns.deadlineNanos
-        let ran: BackgroundRunner.Run<(QueryFacts, AskedNames)> = learner.reruns.runner.run(
+        let ran: BackgroundRunner.Run<(QueryFacts, ReferencedObjects)> = learner.reruns.runner.run(
             job, over: nil, isOver: { _ in Scheduler.now >= deadline },
             { try? statement.inspect(on: $0, admission: learner.aggregates) })
         guard let (facts, named) = ran.result else { throw .tooEarly }

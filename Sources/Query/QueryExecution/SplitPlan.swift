@@ -11,7 +11,7 @@ final class SplitPlan: QueryPlan {
     /// See `StatementParts.Part`.
     private let templateNumbers: [Int: Int]
     private let filterNumbers: [Int: Int]
-    var named: AskedNames
+    var named: ReferencedObjects
     var planningNanos: Int = 0
     private(set) var facts: QueryFacts?
     /// The binds that `facts` come from, if those serve every execution. With a table each has its own.
@@ -74,7 +74,7 @@ final class SplitPlan: QueryPlan {
     private func rebind(_ part: CachedPlan, _ parameters: QueryParameters, _ tableRows: Int, on connection: Connection)
         throws(LeibrixError) -> QueryFacts?
     {
-        var names = AskedNames()
+        var names = ReferencedObjects()
         defer {
             part.named.formUnion(names)
             named.formUnion(part.named)

@@ -34,7 +34,7 @@ struct ClusterSessions {
     }
 
     /// See `SessionSignals`.
-    func end(_ what: AwaySession.End, of wanted: Int32, authorize: (String, String?) throws(LeibrixError) -> Void)
+    func end(_ what: RemoteSession.End, of wanted: Int32, authorize: (String, String?) throws(LeibrixError) -> Void)
         throws(LeibrixError) -> Bool
     {
         guard let row = try find(wanted) else { return false }
@@ -55,7 +55,7 @@ struct ClusterSessions {
 
     /// Serves a request of kind "signal". False if this process has none of its sessions.
     static func apply(_ request: JSON, to sql: SQLServer) -> Bool {
-        guard let what = AwaySession.End(rawValue: request["what"]?.string ?? "") else { return false }
+        guard let what = RemoteSession.End(rawValue: request["what"]?.string ?? "") else { return false }
         let (user, connection): (String?, String?) = (request["user"]?.string, request["connection"]?.string)
         let number: Int64? = request["session"]?.integer
         let sessions: [SQLSession] = sql.registry.all.filter { session in

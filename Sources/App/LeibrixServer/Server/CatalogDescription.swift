@@ -92,7 +92,7 @@ final class CatalogDescription: SessionSignals {
     /// nil outside a cluster.
     var signals: (any SessionSignals)? { clusterTables == nil ? nil : self }
 
-    func end(_ what: AwaySession.End, of number: Int32, authorize: (String, String?) throws(LeibrixError) -> Void)
+    func end(_ what: RemoteSession.End, of number: Int32, authorize: (String, String?) throws(LeibrixError) -> Void)
         throws(LeibrixError) -> Bool
     {
         try clusterSessions?.end(what, of: number, authorize: authorize) ?? false

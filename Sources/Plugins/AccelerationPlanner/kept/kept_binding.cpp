@@ -504,7 +504,7 @@ void KeptBinding::KeepPlan(Binder &binder, BoundStatement &statement, vector<std
 	std::tie(dependencies.catalog, dependencies.lookups) = std::tie(looked_up.catalog, looked_up.lookups);
 	system_version = SystemVersion(context);
 	view_policies = PoliciesOfViews(context, dependencies);
-	asked_names = std::move(asked);
+	referenced_objects = std::move(asked);
 }
 
 bool KeptBinding::Fits(ClientContext &context, const string &other_settings, const ShapedText &other) const {
@@ -640,7 +640,7 @@ bool KeptBinding::Restore(Binder &binder, const ShapedText &other, BoundStatemen
 	for (auto &lookup : dependencies.lookups) {
 		NoteDependency(context, catalog, lookup.schema, lookup.name, FindEntry(state, lookup.schema, lookup.name));
 	}
-	for (auto &[schema, name] : asked_names) {
+	for (auto &[schema, name] : referenced_objects) {
 		// Views leave no scan in the plan, but privileges are checked for their names.
 		auto entry = RunsCostlyChecks() ? FindEntry(state, schema, name) : nullptr;
 		auto is_noted = [&](const Dependencies::Lookup &lookup) { return lookup.entry.lock() == entry; };

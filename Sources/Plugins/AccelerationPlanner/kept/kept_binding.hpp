@@ -111,7 +111,7 @@ private:
 	// It changes with users' functions and types.
 	duckdb::optional_idx system_version;
 	string view_policies;
-	vector<std::pair<string, string>> asked_names;
+	vector<std::pair<string, string>> referenced_objects;
 };
 
 } // namespace lbx

@@ -77,15 +77,15 @@ unique_ptr<SQLStatement> EmptySelect(const string &sql) {
 }
 
 // The names that a statement asks for while this lives (named.hpp).
-class AskedNames {
+class ReferencedObjects {
 public:
 	using Names = vector<std::pair<string, string>>;
 
-	explicit AskedNames(duckdb_connection connection) : connection(connection) {
+	explicit ReferencedObjects(duckdb_connection connection) : connection(connection) {
 		lbx_connection_note_names(connection);
 	}
-	AskedNames(const AskedNames &) = delete;
-	~AskedNames() { Take(); }
+	ReferencedObjects(const ReferencedObjects &) = delete;
+	~ReferencedObjects() { Take(); }
 
 	Names Take() {
 		Names names;
@@ -303,7 +303,7 @@ private:
 	// At most one of them is set: the binding that this statement uses, or the one that is made of it.
 	const KeptBinding *reused = nullptr;
 	shared_ptr<KeptBinding> made;
-	std::optional<AskedNames> asked;
+	std::optional<ReferencedObjects> asked;
 };
 
 // With acceleration off a statement is the reference for the others.

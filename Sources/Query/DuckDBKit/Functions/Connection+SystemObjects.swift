@@ -50,17 +50,17 @@ extension Connection {
     package func watch(function name: String) throws(LeibrixError) { unsafe try check(lbx_system_watch(handle, name)) }
 
     /// What the statements that `body` binds ask for, in their texts or through functions, but not behind views.
-    package func namesAsked<T: ~Copyable>(into names: inout AskedNames, by body: () throws(LeibrixError) -> T) throws(LeibrixError) -> T {
+    package func namesAsked<T: ~Copyable>(into names: inout ReferencedObjects, by body: () throws(LeibrixError) -> T) throws(LeibrixError) -> T {
         unsafe lbx_connection_note_names(handle)
         defer { takeNames(into: &names) }
         return try body()
     }
 
-    private func takeNames(into names: inout AskedNames) {
+    private func takeNames(into names: inout ReferencedObjects) {
         listScans(into: &names.scans)
         unsafe withUnsafeMutablePointer(to: &names) { names in
             unsafe lbx_connection_take_names(handle, names) { receiver, schema, name in
-                guard let names = unsafe receiver?.assumingMemoryBound(to: AskedNames.self), let schema = unsafe schema, let name = unsafe name else { return }
+                guard let names = unsafe receiver?.assumingMemoryBound(to: ReferencedObjects.self), let schema = unsafe schema, let name = unsafe name else { return }
                 unsafe names.pointee.add(String(cString: schema), String(cString: name))
             }
         }
@@ -71,7 +71,8 @@ extension Connection {
     }
 }
 
-package struct AskedNames: Sendable {
+/// The relations, watched functions and scanned columns that the binding of a statement has looked up.
+package struct ReferencedObjects: Sendable {
     package private(set) var relations: [(schema: String, name: String)] = []
     /// Those that are watched.
     package private(set) var functions: [String] = []
@@ -80,13 +81,13 @@ package struct AskedNames: Sendable {
 
     package init() {}
 
-    package mutating func formUnion(_ other: AskedNames) {
+    package mutating func formUnion(_ other: ReferencedObjects) {
         relations += other.relations.filter { name in !relations.contains { $0 == name } }
         functions += other.functions.filter { !functions.contains($0) }
         scans.formUnion(other.scans)
     }
 
-    package func covers(_ other: AskedNames) -> Bool {
+    package func covers(_ other: ReferencedObjects) -> Bool {
         guard other.scans.isSubset(of: scans) else { return false }
         return other.functions.allSatisfy(functions.contains)
             && other.relations.allSatisfy { wanted in relations.contains { $0 == wanted } }

@@ -57,7 +57,7 @@ package struct Describer {
         var whole = self
         whole.arrays = arrayTypes(executor)
         whole.leaders = AbridgedText(text([:]).sql)?.leaders ?? [:]
-        var names = AskedNames()
+        var names = ReferencedObjects()
         let (described, facts) = try executor.connection.namesAsked(into: &names) { () throws(LeibrixError) in
             try whole.described(executor)
         }
@@ -374,7 +374,7 @@ package struct Describer {
     }
 
     /// Without a bound plan only the names can tell, and a view or a user's function may hide anything.
-    private func mayBeVolatile(_ names: AskedNames) -> Bool {
+    private func mayBeVolatile(_ names: ReferencedObjects) -> Bool {
         !names.functions.isEmpty || !names.relations.isEmpty
             || parsed.text.tokens.contains { $0.isName && parsed.text.name($0).map(volatileNames.contains) == true }
     }

@@ -14,7 +14,7 @@ package struct Description: Sendable {
     /// Relations named, as the engine prints them.
     package var relations: [String]
     /// What a user must be allowed to read.
-    package var named = AskedNames()
+    package var named = ReferencedObjects()
     /// Whether the answer depends on nothing but text, parameters, settings and the published relations.
     package var isCacheable: Bool
     /// Whether it names tables, so that it must be read at a transaction's snapshot.

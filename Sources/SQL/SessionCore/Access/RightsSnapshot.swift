@@ -71,7 +71,7 @@ extension SQLSession {
 
     /// Throws `rightsChanged` if the tables' catalog may be newer than the snapshot, or the engine may have bound
     /// another dataset or other columns than it describes.
-    func requireCurrent(_ snapshot: RightsSnapshot?, for named: AskedNames) throws(LeibrixError) {
+    func requireCurrent(_ snapshot: RightsSnapshot?, for named: ReferencedObjects) throws(LeibrixError) {
         guard let snapshot else { return }
         guard gate.isUnchanged(since: snapshot.version.gate) else { throw .rightsChanged }
         guard let datasets = server.datasets, datasets.directoryVersion != snapshot.version.datasets else { return }

@@ -97,11 +97,11 @@ extension SQLSession {
 /// The engine's functions for advisory locks and notifications: the rewriter puts the session's number in front of their arguments.
 final class MessageCalls: Sendable {
     private let find: @Sendable (Int32) -> SQLSession?
-    private let away: @Sendable (Int32) -> AwaySession?
+    private let remote: @Sendable (Int32) -> RemoteSession?
 
-    init(_ find: @escaping @Sendable (Int32) -> SQLSession?, away: @escaping @Sendable (Int32) -> AwaySession? = { _ in nil }) {
+    init(_ find: @escaping @Sendable (Int32) -> SQLSession?, remote: @escaping @Sendable (Int32) -> RemoteSession? = { _ in nil }) {
         self.find = find
-        self.away = away
+        self.remote = remote
     }
 
     private func session(_ values: [Value]) throws(LeibrixError) -> SQLSession {
@@ -143,9 +143,9 @@ final class MessageCalls: Sendable {
         for (name, more) in [
             ("pg_cancel_backend", []), ("pg_terminate_backend", []), ("pg_terminate_backend", [DataType.bigInt]),
         ] {
-            try register(name, [.integer] + more, .boolean, connection) { [find, away] (session, values) throws(LeibrixError) in
+            try register(name, [.integer] + more, .boolean, connection) { [find, remote] (session, values) throws(LeibrixError) in
                 guard case .integer(let number) = values[1] else { return .null }
-                let what: AwaySession.End = name == "pg_cancel_backend" ? .statement : .session
+                let what: RemoteSession.End = name == "pg_cancel_backend" ? .statement : .session
                 if let signals = session.server.configuration.signals {
                     return .boolean(
                         try signals.end(what, of: Int32(clamping: number), authorize: session.requireMayEnd))
@@ -153,7 +153,7 @@ final class MessageCalls: Sendable {
                 // Tenants without a process of their own share the registry.
                 let own: String = session.identity.tenant
                 func sees(_ tenant: String) -> Bool { own == tenant || own == TenantRecord.defaultName }
-                if let other = away(Int32(truncatingIfNeeded: number)), sees(other.tenant) {
+                if let other = remote(Int32(truncatingIfNeeded: number)), sees(other.tenant) {
                     try session.requireMayEnd(other.user)
                     other.end(what)
                     return true

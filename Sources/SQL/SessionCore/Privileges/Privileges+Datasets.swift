@@ -12,7 +12,7 @@ extension Privileges {
     /// For datasets, whose default grant can have exceptions.
     var requester: Requester { Requester(roles: roles, loginRoles: loginRoles) }
 
-    func requireReadableDatasets(_ named: AskedNames) throws(LeibrixError) {
+    func requireReadableDatasets(_ named: ReferencedObjects) throws(LeibrixError) {
         // The function runs its query on a connection of its own, where nothing is checked.
         let isUnseen = named.functions.contains("json_execute_serialized_sql") && context.server.audit != nil
         if isUnseen
@@ -46,7 +46,7 @@ extension Privileges {
     }
 
     /// A view's role needs the columns that the statement reads, behind views, of the datasets that it names.
-    func requireDatasets(behind view: ViewDefinition, of role: String, _ named: AskedNames) throws(LeibrixError) {
+    func requireDatasets(behind view: ViewDefinition, of role: String, _ named: ReferencedObjects) throws(LeibrixError) {
         let (directory, roles) = (context.rightsDirectory, context.users.roles(of: role))
         let loginRoles: Set<String> = view.isInvoker && role == context.user.name ? loginRoles : []
         let requester = Requester(roles: roles, loginRoles: loginRoles)

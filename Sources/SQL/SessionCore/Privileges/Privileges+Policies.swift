@@ -29,7 +29,7 @@ extension Privileges {
 
     /// The engine binds with the newest definitions. The session's are older in REPEATABLE READ, and for a moment after
     /// another's commit. A relation that the session does not know by its name would escape privileges and policies.
-    func requireKnown(_ named: AskedNames) throws(LeibrixError) {
+    func requireKnown(_ named: ReferencedObjects) throws(LeibrixError) {
         guard let engine = context.server.tables, let known = context.tables?.committedCatalog,
             known.version != engine.catalogVersion
         else { return }

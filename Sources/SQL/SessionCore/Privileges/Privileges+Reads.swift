@@ -28,7 +28,7 @@ extension Privileges {
     }
 
     /// For the moment when a plan is run: another session may have replaced a function since the query was described.
-    func lateCheck(_ plan: EnginePlan, except exempt: [TableID] = []) -> (@Sendable (AskedNames) throws(LeibrixError) -> Void)? {
+    func lateCheck(_ plan: EnginePlan, except exempt: [TableID] = []) -> (@Sendable (ReferencedObjects) throws(LeibrixError) -> Void)? {
         guard !context.user.isAdministrator else { return nil }
         return { [rights = context.session.rights] (names) throws(LeibrixError) in
             try context.session.requireCurrent(rights, for: names)
@@ -37,7 +37,7 @@ extension Privileges {
         }
     }
 
-    func requireReadable(_ named: AskedNames, _ exempt: [TableID]) throws(LeibrixError) {
+    func requireReadable(_ named: ReferencedObjects, _ exempt: [TableID]) throws(LeibrixError) {
         let (catalog, functions) = (context.tableCatalog, named.functions)
         if let name = functions.first(where: Self.ofAdministrators.contains) {
             throw LeibrixError(.permissionDenied, "permission denied for function \(name)", hint: "Only administrators call it.")
@@ -65,14 +65,14 @@ extension Privileges {
         }
     }
 
-    private func relations(_ named: AskedNames) -> [TableID] {
+    private func relations(_ named: ReferencedObjects) -> [TableID] {
         let catalog = context.tableCatalog
         guard named.functions.isEmpty else { return catalog.tables.map(\.id) + catalog.views.map(\.id) + catalog.sequences.map(\.id) }
         return named.relations.compactMap { catalog.lookup(schema: $0.schema == "main" ? "public" : $0.schema, engineName: $0.name)?.id }
     }
 
     /// A view shows what its owner, or with security_invoker its user, may read now.
-    func requireOwnersRights(behind first: ViewDefinition, _ named: AskedNames) throws(LeibrixError) {
+    func requireOwnersRights(behind first: ViewDefinition, _ named: ReferencedObjects) throws(LeibrixError) {
         let catalog = context.tableCatalog
         let invoker: String? = Visitor.tenant(ofUser: context.login.name) == nil ? context.user.name : nil
         for (view, role) in catalog.readers(from: first, invoker: invoker) {

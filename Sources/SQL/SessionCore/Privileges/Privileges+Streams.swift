@@ -43,7 +43,7 @@ extension Privileges {
         if let object = host.object(name) ?? host.object(name.lowercased()) { try requireUnrestricted(object) }
         if let view = host.object(name)?.backedView.flatMap(context.tableCatalog.view) {
             try require(.select, on: view)
-            return context.user.isAdministrator ? () : try requireOwnersRights(behind: view, AskedNames())
+            return context.user.isAdministrator ? () : try requireOwnersRights(behind: view, ReferencedObjects())
         }
         if let object = host.object(name) ?? host.object(name.lowercased()) { try require(.select, on: object) }
     }

@@ -92,7 +92,7 @@ public final class SQLServer: Sendable {
         startedMicros = Platform.Clock.system.wallMicros()
         let registry = home?.registry ?? SessionRegistry(sessionsMax: configuration.connectionsMax)
         self.registry = registry
-        try MessageCalls({ registry.session(number: $0) }, away: { registry.away($0) }).install(into: database.connect())
+        try MessageCalls({ registry.session(number: $0) }, remote: { registry.remote($0) }).install(into: database.connect())
         try FunctionCalls.install(into: database.connect()) { registry.session(number: $0) }
         for family in families { try family.install(into: database.connect()) { registry.session(number: $0) } }
         if tables != nil {
@@ -255,10 +255,10 @@ public final class SQLServer: Sendable {
     }
 
     /// A number among this server's sessions for one that another process serves, until `release`. Throws as `openSession`.
-    public func reserve(_ name: String, end: @escaping @Sendable (CancelKey, AwaySession.End) -> Void) throws(LeibrixError) -> CancelKey {
+    public func reserve(_ name: String, end: @escaping @Sendable (CancelKey, RemoteSession.End) -> Void) throws(LeibrixError) -> CancelKey {
         guard !isStopping else { throw Self.stopping }
         guard let user = principals.user(name) ?? Visitor.user(name) else { throw Self.unknownUser(name) }
-        let key = try registry.reserve(place(of: user)) { key in AwaySession(key: key, user: user.name, tenant: user.tenant) { end(key, $0) } }
+        let key = try registry.reserve(place(of: user)) { key in RemoteSession(key: key, user: user.name, tenant: user.tenant) { end(key, $0) } }
         counters.opened.add()
         return key
     }
@@ -266,13 +266,13 @@ public final class SQLServer: Sendable {
     public func release(_ key: CancelKey) { registry.close(key.processID) }
 
     /// As pg_terminate_backend and pg_cancel_backend, for who has asked whether that may be.
-    public func end(_ number: Int32, _ what: AwaySession.End) {
+    public func end(_ number: Int32, _ what: RemoteSession.End) {
         guard let session = registry.session(number: number) else { return }
         if what == .session { session.terminate() } else { session.cancelRunning() }
     }
 
     public func cancel(_ key: CancelKey) {
-        if let away = registry.away(key.processID), away.key == key { return away.end(.statement) }
+        if let remote = registry.remote(key.processID), remote.key == key { return remote.end(.statement) }
         registry.session(key)?.cancelRunning()
     }
 

@@ -18,7 +18,7 @@ package final class SessionRegistry: Sendable {
     private struct State {
         var sessions: [Int32: SQLSession] = [:]
         /// Those that other processes serve.
-        var away: [Int32: AwaySession] = [:]
+        var remote: [Int32: RemoteSession] = [:]
         var next: Int32 = 0
         var numbers: ClosedRange<Int32> = 1...Int32.max
         /// Sessions there are and those being made, by tenant.
@@ -36,7 +36,7 @@ package final class SessionRegistry: Sendable {
     /// Of so many places in all.
     static func kept(of all: Int) -> Int { min(SessionLimits.sessionsKept, all / 4) }
 
-    var count: Int { state.withLock { $0.sessions.count + $0.away.count } }
+    var count: Int { state.withLock { $0.sessions.count + $0.remote.count } }
     package var all: [SQLSession] { state.withLock { Array($0.sessions.values) } }
 
     func open(_ place: Place, _ make: (CancelKey) throws(LeibrixError) -> SQLSession) throws(LeibrixError) -> SQLSession {
@@ -65,19 +65,19 @@ package final class SessionRegistry: Sendable {
     }
 
     /// A place for a session that another process serves, until `close`.
-    func reserve(_ place: Place, _ make: (CancelKey) -> AwaySession) throws(LeibrixError) -> CancelKey {
+    func reserve(_ place: Place, _ make: (CancelKey) -> RemoteSession) throws(LeibrixError) -> CancelKey {
         let key = try makeKey(place)
         let session = make(key)
-        state.withLock { $0.away[key.processID] = session }
+        state.withLock { $0.remote[key.processID] = session }
         return key
     }
 
     func terminateSessions(of user: String) {
         for session in all where session.login.name == user && !session.isOfSink { session.terminate() }
-        for session in state.withLock({ $0.away.values.filter { $0.user == user } }) { session.end(.session) }
+        for session in state.withLock({ $0.remote.values.filter { $0.user == user } }) { session.end(.session) }
     }
 
-    func away(_ number: Int32) -> AwaySession? { state.withLock { $0.away[number] } }
+    func remote(_ number: Int32) -> RemoteSession? { state.withLock { $0.remote[number] } }
 
     private func makeKey(_ place: Place) throws(LeibrixError) -> CancelKey {
         enum Answer { case number(Int32), tenantIsFull, isFull }
@@ -89,7 +89,7 @@ package final class SessionRegistry: Sendable {
             state.taken[place.tenant, default: 0] += 1
             repeat {
                 state.next = state.numbers.contains(state.next &+ 1) ? state.next + 1 : state.numbers.lowerBound
-            } while state.sessions[state.next] != nil || state.away[state.next] != nil
+            } while state.sessions[state.next] != nil || state.remote[state.next] != nil
             return .number(state.next)
         }
         guard case .number(let number) = answer else {
@@ -122,9 +122,9 @@ package final class SessionRegistry: Sendable {
         ProcessActivity.note()
         // The session ends where nobody waits for the lock.
         let gone = state.withLock { state -> (any Sendable)? in
-            if let away = state.away.removeValue(forKey: number) {
-                Self.leave(away.tenant, &state)
-                return away
+            if let remote = state.remote.removeValue(forKey: number) {
+                Self.leave(remote.tenant, &state)
+                return remote
             }
             guard let session = state.sessions.removeValue(forKey: number) else { return nil }
             Self.leave(session.login.tenant, &state)

@@ -1,7 +1,7 @@
 package import Base
 
 /// A session that another process serves, as this one knows it.
-public struct AwaySession: Sendable {
+public struct RemoteSession: Sendable {
     public enum End: String, Sendable { case statement, session }
 
     public let key: CancelKey
@@ -22,7 +22,7 @@ public struct AwaySession: Sendable {
 package protocol SessionSignals: Sendable {
     /// False if the caller's tenant has no such session. `authorize` throws unless the caller may end it. Blocks.
     func end(
-        _ what: AwaySession.End, of number: Int32,
+        _ what: RemoteSession.End, of number: Int32,
         authorize: (_ user: String, _ subject: String?) throws(LeibrixError) -> Void
     ) throws(LeibrixError) -> Bool
 }
