@@ -185,7 +185,9 @@ public final class TenantHost: Sendable {
         case "threads": BlockingPool.replaceThreads()
         case "connection": take(argument, carried, now)
         case "end":
-            guard let number = argument["session"]?.integer, let what = RemoteSession.End(rawValue: argument["what"]?.string ?? "") else { return }
+            guard let number = argument["session"]?.integer,
+                let what = RemoteSession.End(rawValue: argument["what"]?.string ?? "")
+            else { return }
             now.parts.sql.end(Int32(truncatingIfNeeded: number), what)
         default: break
         }

@@ -50,7 +50,9 @@ extension Connection {
     package func watch(function name: String) throws(LeibrixError) { unsafe try check(lbx_system_watch(handle, name)) }
 
     /// What the statements that `body` binds ask for, in their texts or through functions, but not behind views.
-    package func namesAsked<T: ~Copyable>(into names: inout ReferencedObjects, by body: () throws(LeibrixError) -> T) throws(LeibrixError) -> T {
+    package func namesAsked<T: ~Copyable>(into names: inout ReferencedObjects, by body: () throws(LeibrixError) -> T)
+        throws(LeibrixError) -> T
+    {
         unsafe lbx_connection_note_names(handle)
         defer { takeNames(into: &names) }
         return try body()
@@ -60,7 +62,9 @@ extension Connection {
         listScans(into: &names.scans)
         unsafe withUnsafeMutablePointer(to: &names) { names in
             unsafe lbx_connection_take_names(handle, names) { receiver, schema, name in
-                guard let names = unsafe receiver?.assumingMemoryBound(to: ReferencedObjects.self), let schema = unsafe schema, let name = unsafe name else { return }
+                guard let names = unsafe receiver?.assumingMemoryBound(to: ReferencedObjects.self),
+                    let schema = unsafe schema, let name = unsafe name
+                else { return }
                 unsafe names.pointee.add(String(cString: schema), String(cString: name))
             }
         }

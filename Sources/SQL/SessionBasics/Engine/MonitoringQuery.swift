@@ -19,7 +19,9 @@ package enum MonitoringQuery {
     }
 
     /// `names` are those that binding the text has looked up. Joins with pg_catalog give names to numbers.
-    static func matches(_ text: SQLText, _ names: ReferencedObjects, _ references: some Sequence<SessionReference>) -> Bool {
+    static func matches(_ text: SQLText, _ names: ReferencedObjects, _ references: some Sequence<SessionReference>)
+        -> Bool
+    {
         // Of the functions that the session serves, such as nextval and the advisory locks, only two belong here.
         for case .sequence(let function) in references where !subjects.contains(function) { return false }
         let readsNothingElse: Bool = names.relations.allSatisfy {

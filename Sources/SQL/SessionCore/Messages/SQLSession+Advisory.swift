@@ -99,7 +99,10 @@ final class MessageCalls: Sendable {
     private let find: @Sendable (Int32) -> SQLSession?
     private let remote: @Sendable (Int32) -> RemoteSession?
 
-    init(_ find: @escaping @Sendable (Int32) -> SQLSession?, remote: @escaping @Sendable (Int32) -> RemoteSession? = { _ in nil }) {
+    init(
+        _ find: @escaping @Sendable (Int32) -> SQLSession?,
+        remote: @escaping @Sendable (Int32) -> RemoteSession? = { _ in nil }
+    ) {
         self.find = find
         self.remote = remote
     }
@@ -143,7 +146,8 @@ final class MessageCalls: Sendable {
         for (name, more) in [
             ("pg_cancel_backend", []), ("pg_terminate_backend", []), ("pg_terminate_backend", [DataType.bigInt]),
         ] {
-            try register(name, [.integer] + more, .boolean, connection) { [find, remote] (session, values) throws(LeibrixError) in
+            try register(name, [.integer] + more, .boolean, connection) {
+                [find, remote] (session, values) throws(LeibrixError) in
                 guard case .integer(let number) = values[1] else { return .null }
                 let what: RemoteSession.End = name == "pg_cancel_backend" ? .statement : .session
                 if let signals = session.server.configuration.signals {

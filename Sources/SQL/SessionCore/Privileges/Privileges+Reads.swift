@@ -28,7 +28,9 @@ extension Privileges {
     }
 
     /// For the moment when a plan is run: another session may have replaced a function since the query was described.
-    func lateCheck(_ plan: EnginePlan, except exempt: [TableID] = []) -> (@Sendable (ReferencedObjects) throws(LeibrixError) -> Void)? {
+    func lateCheck(_ plan: EnginePlan, except exempt: [TableID] = []) -> (
+        @Sendable (ReferencedObjects) throws(LeibrixError) -> Void
+    )? {
         guard !context.user.isAdministrator else { return nil }
         return { [rights = context.session.rights] (names) throws(LeibrixError) in
             try context.session.requireCurrent(rights, for: names)

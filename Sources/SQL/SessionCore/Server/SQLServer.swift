@@ -92,7 +92,8 @@ public final class SQLServer: Sendable {
         startedMicros = Platform.Clock.system.wallMicros()
         let registry = home?.registry ?? SessionRegistry(sessionsMax: configuration.connectionsMax)
         self.registry = registry
-        try MessageCalls({ registry.session(number: $0) }, remote: { registry.remote($0) }).install(into: database.connect())
+        try MessageCalls({ registry.session(number: $0) }, remote: { registry.remote($0) }).install(
+            into: database.connect())
         try FunctionCalls.install(into: database.connect()) { registry.session(number: $0) }
         for family in families { try family.install(into: database.connect()) { registry.session(number: $0) } }
         if tables != nil {
@@ -255,10 +256,14 @@ public final class SQLServer: Sendable {
     }
 
     /// A number among this server's sessions for one that another process serves, until `release`. Throws as `openSession`.
-    public func reserve(_ name: String, end: @escaping @Sendable (CancelKey, RemoteSession.End) -> Void) throws(LeibrixError) -> CancelKey {
+    public func reserve(_ name: String, end: @escaping @Sendable (CancelKey, RemoteSession.End) -> Void)
+        throws(LeibrixError) -> CancelKey
+    {
         guard !isStopping else { throw Self.stopping }
         guard let user = principals.user(name) ?? Visitor.user(name) else { throw Self.unknownUser(name) }
-        let key = try registry.reserve(place(of: user)) { key in RemoteSession(key: key, user: user.name, tenant: user.tenant) { end(key, $0) } }
+        let key = try registry.reserve(place(of: user)) { key in
+            RemoteSession(key: key, user: user.name, tenant: user.tenant) { end(key, $0) }
+        }
         counters.opened.add()
         return key
     }
