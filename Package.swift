@@ -115,6 +115,7 @@ let rooms: [Room] = [
     Room(2, "Tables/LearnedIndex", uses: ["CLinux", "Base", "Columnar"]),
     Room(2, "Storage/Catalog", uses: ["Base", "Columnar"]),
     Room(2, "SQL/Collations", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
+    Room(2, "SQL/ColumnBinding", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
     Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "PostgresInput", "Catalog"]),
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
     Room(2, "SQL/ExploreSQL", uses: ["Base", "SQLSyntax"]),
@@ -150,7 +151,7 @@ let rooms: [Room] = [
     ]),
     Room(3, "Datasets/Metastores", uses: ["Base", "Platform", "Columnar", "HTTPClient", "LakeFormats"]),
     Room(3, "Datasets/DatasetEngine", uses: [
-        "Backoff",
+        "Backoff", "ColumnBinding",
         "Confinement", "RemoteCalls", "LakeFormats", "Metastores", "AWSSigning",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
         "Coordination", "ControlStore", "TextFiles", "Acceleration", "Residency", "Caching",
@@ -174,7 +175,7 @@ let rooms: [Room] = [
     Room(3, "Streams/LookupCache", uses: ["Base", "Platform", "Columnar"]),
     Room(3, "Streams/Mirrors", uses: [
         "Backoff", "Base", "Platform", "Columnar", "PostgresInput", "SQLSyntax", "Catalog", "SQLPlanning", "Analyzer",
-        "TableEngine",
+        "TableEngine", "ColumnBinding",
     ]),
     Room(3, "Streams/PostgresConnector", uses: [
         "CLibPQ", "Base", "Platform", "Columnar", "PostgresInput", "DuckDBKit", "Catalog", "Connectors", "Mirrors",
@@ -203,6 +204,7 @@ let rooms: [Room] = [
         "LookupCache", "CheckpointSegments", "TaskProtocol",
         "SQLSyntax",
         "Base", "Platform", "Columnar", "DuckDBKit", "SQLPlanning", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine", "StreamEngine", "Connectors",
+        "ColumnBinding",
     ]),
     Room(4, "Storage/Archive", uses: [
         "Base", "Platform", "Columnar", "Reactor", "Catalog", "WriteAheadLog", "ControlStore", "TableEngine",
@@ -227,10 +229,12 @@ let rooms: [Room] = [
         "DatasetEngine", "DuckDBKit", "Platform", "PostgresCatalog", "PostgresInput", "QueryChecks", "QueryExecution",
         "Reactor", "SQLPlanning", "SQLSyntax", "SessionBasics", "StreamEngine", "StreamHost", "TableEngine", "Tracing",
         "Scheduling",
+        "ColumnBinding",
     ]),
     Room(4, "SQL/SessionProcedures", uses: [
         "Collations",
         "Analyzer", "Base", "Catalog", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "SessionCore", "TableEngine",
+        "ColumnBinding",
     ]),
     Room(4, "SQL/SessionChanges", uses: [
         "Collations",
@@ -241,12 +245,14 @@ let rooms: [Room] = [
         "Collations",
         "Analyzer", "Base", "Catalog", "Columnar", "ControlStore", "Doorway", "DuckDBKit", "Platform", "SQLSyntax",
         "SessionChanges", "SessionCore", "StreamHost", "TableEngine",
+        "ColumnBinding",
     ]),
     Room(4, "SQL/SessionAdministration", uses: [
         "Collations",
         "Acceleration", "Analyzer", "Base", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "DuckDBKit",
         "Platform", "QueryExecution", "Reactor", "SQLSyntax", "SessionChanges", "SessionCore", "SessionDefinitions",
         "StreamEngine", "StreamHost", "TableEngine",
+        "ColumnBinding",
     ]),
     Room(4, "SQL/SessionInspection", uses: [
         "Analyzer", "Base", "Catalog", "Columnar", "DuckDBKit", "Platform", "SQLPlanning", "SQLSyntax",
@@ -258,6 +264,7 @@ let rooms: [Room] = [
         "Platform", "QueryChecks", "QueryExecution", "SQLSyntax", "SessionAdministration", "SessionChanges", "SessionCore",
         "SessionDefinitions", "SessionInspection", "SessionProcedures", "StoredSubqueries", "StreamHost", "TableEngine",
         "Caching",
+        "ColumnBinding",
     ]),
     Room(4, "Cluster/ClusterStore", uses: ["Backoff", "Base", "Platform", "Reactor", "Catalog", "EtcdClient", "Coordination", "ControlStore"]),
     Room(4, "Cluster/Shards", uses: [
@@ -322,6 +329,7 @@ let rooms: [Room] = [
         "Acceleration", "Base", "Catalog", "ClusterStore", "Columnar", "ControlStore", "Coordination", "DatasetEngine",
         "Doorway", "DuckDBKit", "Mirrors", "Platform", "PostgresCatalog", "RemoteCalls", "SQLSyntax", "Session",
         "Shards", "StreamHost", "TableEngine",
+        "ColumnBinding",
     ]),
     Room(6, "App/ManagementRPC", uses: [
         "Base", "Columnar", "DuckDBKit", "FlightDoor", "Platform", "PostgresClient", "RPCDoor", "Reactor",
@@ -351,6 +359,7 @@ let rooms: [Room] = [
         "ResourceControl", "SQLSyntax", "Scheduling", "ServerConfiguration", "ServerResources", "Session",
         "SessionLink", "Shards", "StreamEngine", "StreamHost", "TableEngine", "TaskProtocol", "TokenAuth", "Visitors",
         "Workspace", "EngineStatements", "TenantMessages",
+        "ColumnBinding",
     ]),
     Room(6, "App/TenantRole", uses: [
         "Base", "Catalog", "ClusterStore", "ControlStore", "DatasetEngine", "Doorway", "EtcdClient", "ExternalAccess",
@@ -473,6 +482,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Cluster/GatewayTests", ["Gateway", "Base"]),
     ("Protocols/RPCDoorTests", ["RPCDoor", "Base"]),
     ("App/ComparisonTests", ["Comparison", "SQLSyntax", "Base"]),
+    ("SQL/ColumnBindingTests", ["ColumnBinding", "Catalog", "Base"]),
     ("SQL/CollationsTests", ["Collations", "SQLSyntax", "Catalog", "Columnar", "Base"]),
     ("App/DropInTests", ["DropIn", "Catalog", "Base"]),
     ("App/EmbeddedTests", [

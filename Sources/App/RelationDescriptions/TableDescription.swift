@@ -1,6 +1,7 @@
 // Tables, their indexes, constraints and sequences as pg_catalog describes them. Columns are numbered by their place, from 1.
 internal import Base
 package import Catalog
+package import ColumnBinding
 internal import Columnar
 internal import Doorway
 internal import DuckDBKit
@@ -12,8 +13,10 @@ internal import Session
 package struct TableDescription {
     private let catalog: TableCatalog
     private let mirroredKeys: [TableID: [ForeignKey]]
+    private let bound: BoundDefinitions
 
-    package init(_ catalog: TableCatalog) {
+    package init(_ catalog: TableCatalog, _ bound: BoundDefinitions) {
+        self.bound = bound
         (self.catalog, mirroredKeys) = (catalog, MirrorForeignKeys.all(in: catalog))
     }
 
@@ -85,7 +88,7 @@ package struct TableDescription {
         var relation = CatalogSnapshot.Relation(
             schema: view.schema, name: view.name, kind: view.isMaterialized ? .materialized : .view, columns: view.columns.map { .init($0) },
             comment: view.comment,
-            definition: " \(view.definition);")
+            definition: " \(bound.definition(of: view));")
         relation.oid = view.id.rawValue
         relation.owner = view.owner
         relation.privileges = view.privileges

@@ -224,7 +224,7 @@ package final class Engine: Sendable {
             let holdsForCheck: Bool = request.isTable != nil && held == nil
             if holdsForCheck { executor.connection.holdSnapshot(true) }
             defer { if holdsForCheck { executor.connection.holdSnapshot(false) } }
-            let stream: EngineStream = try execute(request, executor, control, giveBack)
+            let stream: EngineStream = try execute(request, executor, control, isHeld: held != nil, giveBack)
             try watch.check()
             return stream
         } catch {
@@ -244,7 +244,7 @@ package final class Engine: Sendable {
     }
 
     private func execute(
-        _ request: EngineRequest, _ executor: Executor, _ control: StatementControl,
+        _ request: EngineRequest, _ executor: Executor, _ control: StatementControl, isHeld: Bool,
         _ giveBack: @escaping @Sendable (Executor) -> Void
     ) throws(LeibrixError) -> EngineStream {
         let (damageBefore, isDryRun): (UInt64, Bool) = (MappedFile.damageCount, request.routed?.inputs.isDryRun == true)
@@ -255,6 +255,7 @@ package final class Engine: Sendable {
         if !isDryRun, let profile = request.genericProfile,
             let result = try runGenericPlan(request, profile, executor, control)
         {
+            if isHeld { try request.requireDescribedColumns(of: executor.lastGenericPlan, result.columns) }
             planHits.add()
             genericRuns.add()
             let check: PlanCheck? = try planCheck(executor.lastGenericPlan, isHit: true, request, executor)
@@ -278,6 +279,7 @@ package final class Engine: Sendable {
                 request.genericProfile.map { executor.explain(reason, request.text.sql, $0, request.parameters) }
                 ?? reason
         }
+        if isHeld { try request.requireDescribedColumns(of: plan, result?.columns) }
         // Made before a relation of that name was another one.
         if isHit, let expected = request.expected, !Self.describes(expected, result?.columns ?? expected) {
             result = nil

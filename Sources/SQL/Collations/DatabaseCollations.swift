@@ -20,6 +20,10 @@ package struct DatabaseCollations: Sendable, Equatable {
     /// The names of the columns that even an equality or a function cannot treat as bytes: those with a
     /// nondeterministic collation, and those whose type is held as text.
     var specialColumns: Set<String> = []
+    /// By the source's OID: each collation's name.
+    private var byOID: [String: String] = [:]
+    /// What `relations` has, by the OIDs of the relations and the numbers of the columns, with the names at the import.
+    private var byNumber: [String: [String: [String]]] = [:]
 
     package init() {}
 
@@ -37,12 +41,27 @@ package struct DatabaseCollations: Sendable, Equatable {
     /// The default of the database's own tables.
     package var ofTables: String { coversAll ? standard : CollationName.bytes }
 
-    /// With the relations under their names here. `origins` has the source's name for each. A database that stands in
-    /// for its source has that one's names, and its default in all tables and statements.
-    package func localized(_ origins: [DatasetName: DatasetName], standsIn: Bool) -> DatabaseCollations {
+    /// With the relations under their names here. A column's collation follows it through renames and changes. A
+    /// database that stands in for its source has that one's names, and its default in all tables and statements.
+    package func localized(_ origins: [DatasetName: SourceRelation], standsIn: Bool) -> DatabaseCollations {
         var local: DatabaseCollations = self
         if standsIn { local.coversAll = standard != CollationName.bytes } else { local.relations = [:] }
-        for (name, origin) in origins { local.relations[name] = relations[origin] ?? [:] }
+        for (name, origin) in origins {
+            let numbered: [String: [String]]? = byNumber[origin.oid]
+            var own: [String: String] = numbered == nil ? relations[origin.name] ?? [:] : [:]
+            for column in origin.columns {
+                let imported: [String]? = column.number.flatMap { numbered?[$0] }
+                if let imported { own[column.name] = imported[1] }
+                if imported.map({ specialColumns.contains($0[0]) }) == true { local.specialColumns.insert(column.name) }
+                guard let oid = column.collation else { continue }
+                // One that the source has begun to use since the import is not known here, so a policy fails under it.
+                let unknown: String = CollationName.unverified + CollationName.nondeterministic + CollationName.bytes
+                let collation: String = byOID[oid] ?? unknown
+                own[column.name] = oid == SourceCollations.defaultOID ? nil : collation
+                if collation.contains(CollationName.nondeterministic) { local.specialColumns.insert(column.name) }
+            }
+            local.relations[name] = own
+        }
         return local
     }
 
@@ -156,6 +175,12 @@ extension DatabaseCollations {
             let other: String = column[3].hasPrefix(CollationName.lostType) ? column[3] : CollationName.unicodeBytes
             relations[DatasetName(schema: column[0], name: column[1])]?[column[2]] = names[column[3]] ?? other
             if nondeterministic.contains(column[3]) { specialColumns.insert(column[2]) }
+        }
+        // C and POSIX have these OIDs in every database.
+        byOID = names.merging(["950": CollationName.bytes, "951": CollationName.bytes]) { $1 }
+        for (column, number) in zip(source.columns, source.numbers) {
+            let collation: String? = relations[DatasetName(schema: column[0], name: column[1])]?[column[2]]
+            byNumber[number[0], default: [:]][number[1]] = collation.map { [column[2], $0] }
         }
     }
 

@@ -37,6 +37,8 @@ package struct SourceCollations: Sendable, Equatable {
     var relations: [DatasetName] = []
     /// The names of the columns whose type is text even where definitions are kept.
     var lostColumns: Set<String> = []
+    /// For each of `columns`, its relation's OID and its number. Releases before 0.9 left it empty.
+    var numbers: [[String]] = []
 
     init(catalog: String) { self.catalog = catalog }
 
@@ -114,13 +116,13 @@ extension SourceCollations {
               UNION ALL SELECT own, CASE t.typtype WHEN 'd' THEN t.typbasetype ELSE t.typelem END,
                 is_array OR t.typtype <> 'd'
               FROM chain JOIN pg_type t ON t.oid = type WHERE \(wraps))
-            SELECT nspname, relname, attname, attcollation, t.oid, t.typname, is_array, t.typtype
+            SELECT nspname, relname, attname, attcollation, t.oid, t.typname, is_array, t.typtype, attrelid, attnum
             FROM pg_attribute JOIN pg_class c ON c.oid = attrelid JOIN pg_namespace n ON n.oid = relnamespace
             JOIN chain ON own = atttypid JOIN pg_type t ON t.oid = type AND NOT \(wraps)
             WHERE \(Self.ownRelations) AND attnum > 0 AND NOT attisdropped AND attcollation <> 100
               AND (attcollation <> 0 OR t.typcategory NOT IN ('B', 'D', 'E', 'N', 'T') OR is_array)
             ORDER BY 1, 2, 3
-            """, 8)
+            """, 10)
         for row in rows {
             let (oid, name, isArray): (UInt32, String, Bool) = (UInt32(row[4]) ?? 0, row[5], row[6] == "t")
             let stored: DataType = ImportedTypes.stored(oid: oid)
@@ -134,6 +136,7 @@ extension SourceCollations {
             } else if stored == .varchar {
                 columns.append(Array(row[..<3]) + [""])
             }
+            if numbers.count < columns.count { numbers.append(Array(row[8...])) }
         }
     }
 }
@@ -148,6 +151,7 @@ extension SourceCollations {
         let json: JSON = [
             "catalog": .string(catalog), "collations": list(described), "columns": list(columns),
             "relations": list(relations.map { [$0.schema, $0.name] }), "lost": JSON(names: lostColumns.sorted()),
+            "numbers": list(numbers),
         ]
         return json.text()
     }
@@ -165,6 +169,7 @@ extension SourceCollations {
                 obstacle: row[5].isEmpty ? nil : row[5])
         }
         (columns, lostColumns) = (rows("columns", width: 4), Set(json["lost"]?.names ?? []))
+        numbers = rows("numbers", width: 2)
         relations = rows("relations", width: 2).map { DatasetName(schema: $0[0], name: $0[1]) }
     }
 }

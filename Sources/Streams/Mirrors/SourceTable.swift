@@ -39,6 +39,8 @@ package struct SourceTable: Sendable, Equatable {
         package var generation: String?
         /// Of that expression. Only `rows` is stored.
         package var collations = CollationUse()
+        /// The OID of its own collation. nil for a type without one, and as releases before 0.9 stored it.
+        package var collation: String?
 
         package init(name: String, type: DataType, declared: String, paddedLength: Int? = nil) {
             (self.name, self.type, self.declared, self.paddedLength) = (name, type, declared, paddedLength)
@@ -227,6 +229,7 @@ extension SourceTable.Column {
         if let lostType { members.append(JSON.Member("lost_type", .string(lostType))) }
         if let generation { members.append(JSON.Member("generation", .string(generation))) }
         if let use = collations.rows { members.append(JSON.Member("collation_use", .string(use))) }
+        if let collation { members.append(JSON.Member("collation", .string(collation))) }
         if isMoney { members.append(JSON.Member("money", .bool(true))) }
         if isComputed { members.append(JSON.Member("computed", .bool(true))) }
         return .object(members)
@@ -254,7 +257,7 @@ extension SourceTable.Column {
             userType = SourceTable.UserType(path: path, isDomain: json["domain"] != nil)
         }
         (lostType, generation) = (json["lost_type"]?.string, json["generation"]?.string)
-        collations.rows = json["collation_use"]?.string
+        (collations.rows, collation) = (json["collation_use"]?.string, json["collation"]?.string)
         (isMoney, isComputed) = (json["money"]?.bool ?? false, json["computed"]?.bool ?? false)
         (isMirrored, isAdded) = (json["mirrored"]?.bool ?? true, json["added"]?.bool ?? false)
     }

@@ -150,7 +150,7 @@ with running:
             RENAME TABLE swapped TO retired, ghost TO swapped; INSERT INTO swapped VALUES (6, 6, 6)""")
         same("moved", "id, a, b, c")
         same("swapped")
-        server.execute("CREATE VIEW of_moved AS SELECT a FROM moved")
+        server.execute("CREATE MATERIALIZED VIEW of_moved AS SELECT a FROM moved")
         source("TRUNCATE swapped; ALTER TABLE moved DROP a")
         same("swapped")
         server.reports("mirror", "moved", "STOPPED", "was dropped")
@@ -233,7 +233,7 @@ with running:
             key = ", FOREIGN KEY (id) REFERENCES m5 (id) ON DELETE CASCADE" * (n == 20)
             source(f"CREATE TABLE m{n} (id int PRIMARY KEY, a int{key}); INSERT INTO m{n} VALUES (0, 0)")
         server.run("""IMPORT MIRRORS FROM shop.many INTO public;
-            CREATE VIEW of_m9 AS SELECT a FROM m9;
+            CREATE MATERIALIZED VIEW of_m9 AS SELECT a FROM m9;
             CREATE MATERIALIZED VIEW of_m3 AS SELECT count(*), sum(a) FROM m3;
             ALTER MIRROR m0 PAUSE""")
         changes = {5: "ADD note int DEFAULT 1 FIRST", 9: "DROP a", 13: "ADD note int; ALTER TABLE m13 ADD more int"}

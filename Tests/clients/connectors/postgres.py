@@ -132,7 +132,7 @@ with running:
             mirror(name)
         mirror("odd", "id int PRIMARY KEY, n numeric(5,1)")
         server.execute("CREATE MATERIALIZED VIEW summed AS SELECT sum(n) FROM viewed")
-        server.execute("CREATE VIEW of_shrunk AS SELECT n FROM shrunk")
+        server.execute("CREATE MATERIALIZED VIEW of_shrunk AS SELECT n FROM shrunk")
         source.execute("""ALTER TABLE shrunk DROP n; UPDATE odd SET n = 'NaN'; ALTER TABLE grown ADD x serial;
             ALTER TABLE viewed ADD x int DEFAULT 7; INSERT INTO viewed VALUES (3, 3, 3)""")
         server.reports("mirror", "shrunk", "STOPPED", '"n" of public.shrunk was dropped')

@@ -3,6 +3,7 @@
 usage: migration_year.py LEIBRIX FOLDER [SEED]
 
 Each table has `id`, `owner` and `note`, which a reader's policy and grant name, and other columns that come and go.
+The column `fence` stands between them: without ids, the drop of a neighbour of `note` could be a rename to it.
 """
 
 import random
@@ -28,7 +29,7 @@ PROGRAM, FOLDER = sys.argv[1:3]
 SEED = int(sys.argv[3]) if len(sys.argv) > 3 else 1
 ARROW = {"int": pa.int32(), "bigint": pa.int64(), "double precision": pa.float64(), "text": pa.string()}
 ICEBERG = dict(zip(ARROW, [types.IntegerType(), types.LongType(), types.DoubleType(), types.StringType()], strict=True))
-FIXED = {"id": "int", "owner": "text", "note": "text"}
+FIXED = {"id": "int", "owner": "text", "note": "text", "fence": "int"}
 CHANGES = ["add", "drop", "rename", "retype", "reorder", "remake", "guarded"]
 POLLS_MAX = 3
 chance = random.Random(SEED)
@@ -36,6 +37,10 @@ chance = random.Random(SEED)
 
 class Table:
     """What a source should hold. A subclass makes each change there; what it cannot alter, it writes anew."""
+
+    @property
+    def has_ids(self) -> bool:
+        return self.name in ("pg", "iceberg")
 
     def __init__(self, name: str) -> None:
         self.name, self.columns, self.rows, self.made = name, FIXED | {"c0": "int"}, [], 0
@@ -78,7 +83,7 @@ class Table:
                 row[column] = row[column] and (str if kind == "text" else int)(int(row[column]))
             self.alter("retype", column)
         elif change == "reorder":
-            self.columns = {column: self.columns[column]} | self.columns
+            self.columns = FIXED | {column: self.columns[column]} | self.columns
             self.alter("reorder", column)
         else:
             self.columns = FIXED | {name: self.columns[name] for name in free[1:]} | {fresh: "text"}
@@ -93,7 +98,7 @@ class Table:
         return pa.Table.from_pylist(some, pa.schema([(name, ARROW[kind]) for name, kind in self.columns.items()]))
 
     def expected(self, names: list[str], owner: str | None = None) -> tuple:
-        return names, [tuple(row[name] for name in names) for row in self.rows if owner in (None, row["owner"])]
+        return names, [tuple(row[name] for name in names) for row in self.rows if not owner or row["owner"] == owner]
 
 
 class Database(Table):
@@ -120,10 +125,7 @@ class Database(Table):
             clauses["retype"] = f"ALTER {column} TYPE {kind} USING {column}::{kind}"
         else:
             clauses["retype"] = f"MODIFY {column} {kind}"
-            # Without ids, a move past a protected column could be an exchange of names, which stops the dataset.
-            if change == "reorder":
-                self.columns = FIXED | self.columns
-                clauses["reorder"] = f"MODIFY {column} {kind} AFTER note"
+            clauses["reorder"] = f"MODIFY {column} {kind} AFTER fence"
         self.run(f"ALTER TABLE t {clauses[change]}") if change in clauses else self.create()
 
 
@@ -181,7 +183,7 @@ class Iceberg(Table):
             elif change == "rename":
                 update.rename_column(column, new)
             else:
-                (update.delete_column if change == "drop" else update.move_first)(column)
+                update.delete_column(column) if change == "drop" else update.move_after(column, "fence")
 
 
 def answer(connection: object, sql: str) -> tuple | None:
@@ -219,13 +221,22 @@ def await_equal(table: Table) -> int:
 
 
 def hide_and_restore(table: Table) -> None:
-    """The dataset serves its old version while a column of the reader's rights has another name."""
+    """A column of the reader's rights has another name for a while. Without ids, the old version serves meanwhile."""
     name, before = chance.choice(["owner", "note"]), table.expected([*table.columns])
-    table.rename(name, "elsewhere")
-    stale = f"SELECT reason FROM leibrix.datasets WHERE dataset = '{table.name}' AND stale_since IS NOT NULL"
-    until(lambda: f'"{name}" of {table.source} is gone' in str(rows(server, stale)), 90)
-    equal(answer(server, f"SELECT * FROM {table.name} ORDER BY id"), before)
-    table.rename("elsewhere", name)
+    table.made += 1
+    table.rename(name, elsewhere := f"elsewhere{table.made}")
+    whole = f"SELECT * FROM {table.name} ORDER BY id"
+    if table.has_ids:
+        until(lambda: answer(server, whole) == table.expected([*table.columns]), 90)
+        shown = ["id", elsewhere if name == "note" else "note"]
+        with server.connect("ana") as ana:
+            own = [tuple(row[c] for c in shown) for row in table.rows if row.get("owner", row.get(elsewhere)) == "ana"]
+            equal(rows(ana, f"SELECT {', '.join(shown)} FROM {table.name} ORDER BY id"), own)
+    else:
+        stale = f"SELECT reason FROM leibrix.datasets WHERE dataset = '{table.name}' AND stale_since IS NOT NULL"
+        until(lambda: f'"{name}" of {table.source} is gone' in str(rows(server, stale)), 90)
+        equal(answer(server, whole), before)
+    table.rename(elsewhere, name)
 
 
 def year() -> None:

@@ -106,10 +106,10 @@ with postgres() as (source, options), Server(PROGRAM, f"{FOLDER}/server") as ser
         server.execute("CREATE POLICY own ON guarded USING (owner = current_user AND note <> 'pin')")
         source.execute("ALTER TABLE guarded DROP pin")
         server.execute("REFRESH DATASET guarded")
-        source.execute("ALTER TABLE guarded RENAME owner TO seller")
+        source.execute("ALTER TABLE guarded DROP owner")
         stops("guarded", '"owner"', "is gone", "policy own")
         server.execute("DROP POLICY own ON guarded; REFRESH DATASET guarded")
-        equal(rows(server, "TABLE guarded"), [(1, "ana", "plain")])
+        equal(rows(server, "TABLE guarded"), [(1, "plain")])
 
     @checked
     def grants() -> None:
@@ -128,7 +128,7 @@ with postgres() as (source, options), Server(PROGRAM, f"{FOLDER}/server") as ser
 
     @checked
     def others() -> None:
-        """so it is with the dataset's own filter, a table's policy, and a view of a private dataset"""
+        """so it is with the dataset's own filter and a table's policy, while a view keeps its column"""
         table("filtered", "WHERE pin <> ''")
         exchange("filtered")
         stops("filtered", "definition")
@@ -140,7 +140,8 @@ with postgres() as (source, options), Server(PROGRAM, f"{FOLDER}/server") as ser
         table("shown")
         server.execute("REVOKE SELECT ON shown FROM PUBLIC; CREATE VIEW notes AS SELECT note FROM shown")
         exchange("shown")
-        stops("shown", "view notes")
+        server.execute("REFRESH DATASET shown")
+        equal(rows(server, "SELECT shown.note, notes.note FROM shown, notes"), [("secret", "plain")])
 
     @checked
     def indirect() -> None:

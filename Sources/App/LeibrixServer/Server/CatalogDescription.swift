@@ -3,6 +3,7 @@ internal import Base
 internal import Catalog
 internal import ClusterAdministration
 internal import ClusterStore
+internal import ColumnBinding
 internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
@@ -170,7 +171,8 @@ final class CatalogDescription: SessionSignals {
             if user.tenant == tenant { role.settings = user.settings }
             return role
         }
-        let described = TableDescription(catalog)
+        let bound = BoundDefinitions(DatasetDirectory(engine?.datasets(tenant: tenant) ?? []), catalog)
+        let described = TableDescription(catalog, bound)
         var snapshot = CatalogSnapshot(
             database: database, owner: UserRecord.adminName, schemas: ["leibrix"] + catalog.schemas.map(\.name),
             relations: datasets(catalog) + system + described.relations
@@ -190,7 +192,7 @@ final class CatalogDescription: SessionSignals {
         }
         snapshot.markStreamedRelations()
         snapshot.types = catalog.types
-        snapshot.functions = catalog.functions
+        snapshot.functions = catalog.functions.map(bound.shown)
         snapshot.showCollationNames()
         return snapshot
     }

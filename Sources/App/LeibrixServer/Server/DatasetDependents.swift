@@ -2,6 +2,7 @@
 internal import Base
 internal import Catalog
 internal import ClusterStore
+internal import ColumnBinding
 internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
@@ -28,25 +29,27 @@ struct DatasetDependents: VersionObserver {
     func columnUses(of spec: DatasetSpec) throws(LeibrixError) -> [ColumnUse] {
         let name: DatasetName = spec.qualifiedName
         let pages = try SavedItems.publishedColumns(of: name, tenant: spec.tenant, store)
-        var uses: [ColumnUse] = pages.flatMap { page, relied, open in
+        let ofPages: [ColumnUse] = pages.flatMap { page, relied, open in
             [
-                ColumnUse("page \"\(page)\"", columns: relied),
-                ColumnUse("page \"\(page)\"", columns: open, onlyShows: true),
+                ColumnUse("page \"\(page)\"", .condition, columns: relied),
+                ColumnUse("page \"\(page)\"", .reader, columns: open),
             ]
         }
         let opened: TenantParts? = try parts(of: spec.tenant)
         let queries: [NamedQuery] = opened.map(NamedQuery.all) ?? []
-        var policies: [ColumnUse] = (engine?.datasets(tenant: spec.tenant) ?? []).flatMap(\.spec.policyUses)
-        policies += (opened?.tables.catalog.tables ?? []).flatMap { table in
+        var roots: [ColumnUse] = (engine?.datasets(tenant: spec.tenant) ?? []).flatMap {
+            ($0.spec.key == spec.key ? spec : $0.spec).policyUses
+        }
+        roots += (opened?.tables.catalog.tables ?? []).flatMap { table in
             table.rowSecurity.policies.flatMap { name, policy in
-                policy.conditions.map { ColumnUse("policy \(name) on \(table.name)", sql: $0.text) }
+                policy.conditions.map { ColumnUse("policy \(name) on \(table.name)", .condition, sql: $0.text) }
             }
         }
-        var others: [ColumnUse] = policies.map { NamedQuery.expanding($0, through: queries) }
-        // These pass a column on under another name. Imported ones change with their source.
-        if spec.access.isRestricted || !pages.isEmpty { others += queries.filter { !$0.isImported }.map(\.use) }
-        uses += others.filter { $0.mentions(name.name) }
-        return uses
+        // These pass a column on to users who may not read the dataset.
+        if spec.access.isRestricted || !pages.isEmpty {
+            roots += queries.filter { !$0.isImported && ($0.isShared || !pages.isEmpty) }.map(\.use)
+        }
+        return ofPages + roots.flatMap { NamedQuery.uses(of: name.name, by: $0, through: queries) }
     }
 
     /// A worker opens a tenant only as its home. Blocks.
@@ -89,31 +92,56 @@ struct DatasetDependents: VersionObserver {
 private struct NamedQuery {
     let name: String
     let use: ColumnUse
-    let isImported: Bool
-
-    private init(_ kind: String, _ name: String, sql: String, isImported: Bool) {
-        (self.name, self.isImported) = (name, isImported)
-        use = ColumnUse("\(kind) \(name)", sql: sql, onlyShows: true)
-    }
+    /// It changes with its source.
+    var isImported: Bool = false
+    /// False for a view without grants.
+    var isShared: Bool = true
 
     static func all(_ parts: TenantParts) -> [NamedQuery] {
         let catalog: TableCatalog = parts.tables.catalog
-        var queries = catalog.views.map { NamedQuery("view", $0.name, sql: $0.sql, isImported: $0.mirror != nil) }
-        queries += catalog.functions.map { NamedQuery("function", $0.name, sql: $0.body, isImported: $0.mirror != nil) }
+        let bound: BoundDefinitions = parts.sql.boundDefinitions(catalog)
+        var queries: [NamedQuery] = catalog.views.map { view in
+            var use = ColumnUse("view \(view.name)", .view, sql: bound.definition(of: view))
+            use.include(ColumnUse("", .view, columns: view.columns.map(\.name)))
+            return NamedQuery(
+                name: view.name, use: use, isImported: view.mirror != nil, isShared: !view.privileges.isEmpty)
+        }
+        queries += catalog.functions.map { function in
+            let use = ColumnUse("function \(function.name)", .reader, sql: bound.shown(function).body)
+            return NamedQuery(name: function.name, use: use, isImported: function.mirror != nil)
+        }
+        let views: [NamedQuery] = queries.filter { $0.use.kind == .view }
         for object in parts.streams?.objects ?? [] {
             guard let sql = object.query else { continue }
-            queries.append(NamedQuery(object.kind.rawValue.lowercased(), object.name, sql: sql, isImported: false))
+            // A stream runs the texts of the views that it reads, without their bindings.
+            var use = ColumnUse("\(object.kind.rawValue.lowercased()) \(object.name)", .reader, sql: sql)
+            for view in reached(by: use, among: views) { use.include(view) }
+            queries.append(NamedQuery(name: object.name, use: use))
         }
         return queries
     }
 
-    /// The use, with all that is named by the queries which it reaches.
-    static func expanding(_ use: ColumnUse, through queries: [NamedQuery]) -> ColumnUse {
-        var (expanded, rest): (ColumnUse, [NamedQuery]) = (use, queries)
-        while let place = rest.firstIndex(where: { expanded.mentions($0.name) }) {
-            expanded.include(rest.remove(at: place).use)
+    /// What `root` relies on of a dataset, itself and through the queries that it reaches.
+    static func uses(of dataset: String, by root: ColumnUse, through queries: [NamedQuery]) -> [ColumnUse] {
+        let all: [ColumnUse] = [root] + reached(by: root, among: queries)
+        guard all.contains(where: { $0.mentions(dataset) }) else { return [] }
+        var (whole, named): (ColumnUse, ColumnUse) = (
+            root.used(by: root.owner, as: .view),
+            ColumnUse(root.owner, root.kind == .view ? .reader : root.kind, columns: [])
+        )
+        for use in all {
+            whole.include(use)
+            if use.kind != .view { named.include(use) }
         }
-        return expanded
+        return (named.mentions(dataset) ? [named] : []) + [whole] + all.map { $0.used(by: root.owner, as: .view) }
+    }
+
+    private static func reached(by root: ColumnUse, among queries: [NamedQuery]) -> [ColumnUse] {
+        var (found, rest): ([ColumnUse], [NamedQuery]) = ([root], queries)
+        while let place = rest.firstIndex(where: { query in found.contains { $0.mentions(query.name) } }) {
+            found.append(rest.remove(at: place).use)
+        }
+        return Array(found.dropFirst())
     }
 }
 

@@ -25,6 +25,8 @@ struct PostgresColumn {
     var element = Element()
     /// Whether its dataset has the option `keep_types`.
     var keepsTypes: Bool = false
+    /// pg_attribute's attcollation; nil for a type without one.
+    var collation: String?
 
     /// Of a numeric: the same type as in a mirror.
     private var numericType: DataType { ImportedTypes.stored(oid: element.oid, modifier: Int(modifier)) }
@@ -155,6 +157,7 @@ extension ServerAdapter {
         let columns: [PostgresColumn] = Self.keepGranted(described, of: &table, use)
         table.identity = columns.first?.origin.table ?? ""
         for column in columns { table.columnNumbers[ColumnDefinition.folded(column.name)] = column.origin.number }
+        for column in columns { table.collations[ColumnDefinition.folded(column.name)] = column.collation }
         let read: [PostgresColumn] = columns.filter { use.mayRead($0.name) }
         let isDelegated = try use.delegates ? canDelegate(columns, table, connection) : false
         let hasISODates: Bool = try columns.contains(where: \.isRangeOfTimes) ? writesISODates(connection) : true
@@ -278,7 +281,8 @@ extension ServerAdapter {
             SELECT DISTINCT ON (num) name::text AS name, format_type(type, NULL) AS type, is_array, depth > is_array::int AS is_domain,
               mod::bigint AS modifier, is_readable, rel::text AS relation, num::text AS number,
               t.oid::bigint AS type_oid, typname::text AS type_name, t.oid < 16384 OR typtype = 'b' AS is_built_in,
-              typcategory = 'G' OR typtype = 'b' AND typname = 'geometry' AS is_geometric, typtype = 'c' AS is_composite
+              typcategory = 'G' OR typtype = 'b' AND typname = 'geometry' AS is_geometric, typtype = 'c' AS is_composite,
+              (SELECT nullif(attcollation, 0)::text FROM pg_attribute WHERE attrelid = rel AND attnum = num) AS collated
             FROM c JOIN pg_type t ON t.oid = c.type ORDER BY num, depth DESC
             """, connection)
         return rows.compactMap { row -> PostgresColumn? in
@@ -291,7 +295,7 @@ extension ServerAdapter {
                     oid: UInt32(clamping: row[8].int64 ?? 0), name: row[9].text ?? "",
                     isBuiltIn: row[10] == .boolean(true), isGeometric: row[11] == .boolean(true),
                     isComposite: row[12] == .boolean(true)),
-                keepsTypes: use.spec?.postgres.keepsTypes == true)
+                keepsTypes: use.spec?.postgres.keepsTypes == true, collation: row[13].text)
         }
     }
 

@@ -209,6 +209,8 @@ struct SourceTable: Sendable {
     var columnNumbers: [String: String] = [:]
     /// Of the table within which `origins` and `columnNumbers` count. One that is made again has another.
     var identity: String = ""
+    /// As `ColumnOrigins` has them.
+    var collations: [String: String] = [:]
     /// What the source's statistics say of the values; by folded name. Columns that it has none of are left out.
     var ranges: [String: SourceRange] = [:]
     /// `ranges` and the files' rows count rows that are deleted.

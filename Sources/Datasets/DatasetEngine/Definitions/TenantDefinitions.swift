@@ -54,7 +54,10 @@ struct TenantDefinitions: Sendable {
             try alteration(&record, catalogs[record.spec.catalog])
             datasets[found.spec.key]?.spec = record.spec
         case .changeAccess(let found, let change):
-            var access: DatasetAccess = try unreplaced(found).spec.access
+            let record: DatasetRecord = try unreplaced(found)
+            // The statement's names may mean other columns by now.
+            guard record.lineage.hasIDs(of: found.lineage) else { throw Self.changed("dataset", found.spec.name) }
+            var access: DatasetAccess = record.spec.access
             try change(&access)
             datasets[found.spec.key]?.spec.access = access
         case .drop(let found):

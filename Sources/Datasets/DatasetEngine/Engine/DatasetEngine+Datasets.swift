@@ -31,7 +31,7 @@ extension DatasetEngine {
             tenant: tenant, name: name, source: source, options: options + found.epochOptions)
         complete.dialect = asked.dialect
         complete.adopt(found.schema)
-        if complete.onSchemaChange == .follow { complete.checkedColumns = found.columns }
+        complete.checkedColumns = found.columns
         complete.acceptsFilteredRows = asked.acceptsFilteredRows
         complete.dependsOnRowsOnly = dependsOnRowsOnly
         found.protection.apply(to: &complete, options: options)
@@ -119,9 +119,7 @@ extension DatasetEngine {
         let found: DatasetRecord = try requireRecord(TenantName(tenant, name), in: draft)
         let change = DefinitionChange.alter(found) { (own, catalog) throws(LeibrixError) in
             var altered: DatasetSpec = try own.spec.altered(by: options)
-            if altered.onSchemaChange != .follow {
-                altered.checkedColumns = nil
-            } else if altered.checkedColumns == nil, !own.columns.isEmpty {
+            if altered.checkedColumns == nil, !own.columns.isEmpty {
                 // Workers that get a copy later must know which columns the rights were given for.
                 altered.checkedColumns = SourceColumns(own.columns, origins: own.origins)
             }

@@ -55,6 +55,8 @@ extension DatasetEngine {
         let snapshot =
             record.columns == dataset.record.columns && dataset.published != nil && plan.replacement == nil
                 && record.flippedMicros == dataset.record.flippedMicros
+                && record.origins.collations == dataset.record.origins.collations
+                && record.lineage.hasIDs(of: dataset.record.lineage)
             ? nil : try makeSnapshot(record, kept)
         _ = show(plan, record, snapshot, [])
     }

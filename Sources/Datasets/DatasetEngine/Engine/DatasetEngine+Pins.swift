@@ -39,6 +39,7 @@ extension DatasetEngine {
         }
         let snapshot = try RelationSnapshot(columns: relation, rowGroups: groups, onRelease: onRelease)
         snapshot.identify(as: identity)
+        snapshot.columnIDs = DatasetColumnIDs(record)
         if record.spec.dialect == .postgres { snapshot.setPostgresDialect() }
         return snapshot
     }

@@ -1,6 +1,7 @@
 // Changes to a dataset that keep its rows: options, comments and a new name.
 public import Base
 public import Catalog
+internal import ColumnBinding
 internal import ControlStore
 internal import DuckDBKit
 internal import Platform
@@ -141,7 +142,7 @@ extension DatasetSpec {
         guard flipped.spec.revision > revision else { return self }
         var next = replaced(by: flipped.spec, revision: flipped.spec.revision)
         next.keepIndexes(on: flipped.columns)
-        return next
+        return next.followingRenames(to: next.checkedColumns)
     }
 }
 

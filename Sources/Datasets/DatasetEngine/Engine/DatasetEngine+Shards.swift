@@ -53,6 +53,7 @@ extension DatasetEngine {
             (identity.sourceSnapshot, identity.loadedMicros) = (newest?.snapshotID ?? "", newest?.readyMicros ?? 0)
             let snapshot: RelationSnapshot = try make(name)
             snapshot.identify(as: identity)
+            snapshot.columnIDs = DatasetColumnIDs(record)
             if record.spec.dialect == .postgres { snapshot.setPostgresDialect() }
             return snapshot
         }

@@ -107,6 +107,7 @@ public final class DatasetEngine: Sendable {
     /// Publishes the READY datasets into a DuckDB instance's catalog, schema `public`, and keeps it up to date.
     /// With a tenant, only that tenant's. Blocks shortly.
     public func attach(_ catalog: RelationCatalog, tenant: String? = nil) throws(LeibrixError) {
+        catalog.filter.withLock { $0 = $0 ?? BoundViews() }
         let result: Result<Void, LeibrixError> = publishing.withLock { _ in
             let changes = state.withLock { state in
                 state.executors.append(EngineState.Executor(catalog: catalog, tenant: tenant))

@@ -210,7 +210,7 @@ struct RefreshRun: Sendable {
             (plan.replacement, plan.mark) = (replacement, dataset.spec.recordedMark(plan.mark))
             // A holder that follows another one's window has not applied its own options.
             if options["followed"]?.string == nil { plan.loadedOptions = dataset.spec.loadOptions }
-            try checkColumns(of: plan, loading: dataset.record)
+            try admitColumns(of: &plan, loading: dataset.record)
             planned = plan.loads
             try checkEpochs(plan)
             let epochs = plan.loads.count + plan.kept.count

@@ -39,14 +39,15 @@ struct SourceAnswer {
                 table, pinned: record.spec.snapshot, wanted: wanted, last: record.polledMark, connection)
         }
 
-        /// Without a copy there are no served columns to hold the source to, but rights still name those of the version.
-        func requireCheckedColumns(_ found: SourceTable) throws(LeibrixError) {
-            guard record.columns.isEmpty, let checked = record.spec.checkedColumns else { return }
-            let columns: [ColumnDefinition] = try found.columns(selectedBy: record.spec)
-            var migration = SourceMigration(
-                before: checked, after: SourceColumns(columns, origins: found.columnOrigins(of: columns)))
-            migration.renamesInPlace = adapter.catalog.type == .mysql
-            if let change = migration.changeOfMeaning { throw .migrated(record.spec, change) }
+        /// Rights and views know the columns that the dataset has accepted, whatever the source has done since.
+        func requireAcceptedColumns(_ found: SourceTable) throws(LeibrixError) {
+            guard let accepted = record.acceptedColumns else { return }
+            let migration = SourceMigration(
+                before: accepted, after: try found.sourceColumns(selectedBy: record.spec), of: record.spec,
+                in: adapter.catalog.type)
+            if let change = migration.changeOfMeaning(isRestricted: record.spec.access.isRestricted) {
+                throw .migrated(record.spec, change)
+            }
         }
 
         func key(_ poll: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourceQueries.Key {
@@ -139,7 +140,7 @@ struct SourceAnswer {
             let query = "SELECT * FROM \(view) AS \(sqlIdentifier(path.name))" + (policy ?? SQLDialect.duckDB.viewMark)
             datasets.append(.view(schema: path.schema, name: path.name, query: query))
         }
-        try scope.install(datasets, into: relations, connection)
+        try scope.install(datasets, of: reads.map(\.record), into: relations, connection)
         try connection.execute("SET TimeZone = \(sqlString(request["time_zone"]?.string ?? "UTC"))")
         let answer = try write(sql, in: scope, over: remote, folder)
         for (read, mark) in zip(reads, marks) where read.adapter.mayChangeWhileReading { try check(read, mark) }
@@ -176,7 +177,7 @@ struct SourceAnswer {
             return (known.pruned(on: connection), poll.mark, nil)
         }
         let found = try read.adapter.describe(read.table, poll, for: SourceUse(read.record, delegates: delegates), connection)
-        try read.requireCheckedColumns(found)
+        try read.requireAcceptedColumns(found)
         let planner = LoadPlanner(record: read.record, ready: [], nowMS: service.configuration.clock.wallMicros() / 1_000, reloadsAll: false)
         if let rows = try found.remote?.rows(of: read.record.spec, nowMS: planner.nowMS, connection) {
             return (

@@ -159,7 +159,7 @@ struct LoadPlanner {
         if spec.onSchemaChange == .follow {
             let migration = SourceMigration(
                 before: SourceColumns(record.columns, origins: record.origins),
-                after: SourceColumns(table.columns, origins: table.columnOrigins(of: table.columns)))
+                after: SourceColumns(table.columns, origins: table.columnOrigins(of: table.columns)), of: spec, in: nil)
             if let reason = migration.rearrangement { throw .migrated(spec, reason) }
         }
         if spec.onSchemaChange == .follow, let name = SchemaChange.retyped(dataset: served, source: table.columns) {

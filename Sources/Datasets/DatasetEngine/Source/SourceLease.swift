@@ -65,7 +65,10 @@ public final class SourceLease: Sendable {
                     columns: columns.map { RelationColumn($0.name, $0.type) }, rowGroups: [])
                 changes.append(.put(schema: path.schema, name: path.name, empty))
             }
-            try scope.install(changes, into: relations, connection)
+            let records: [DatasetRecord] = (reads.array ?? []).compactMap {
+                DatasetRecord(json: $0["dataset"] ?? .null)
+            }
+            try scope.install(changes, of: records, into: relations, connection)
         }
     }
 

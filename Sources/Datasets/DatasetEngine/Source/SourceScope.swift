@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import ColumnBinding
 package import DuckDBKit
 
 /// What a statement needs of its session to mean the same at the source: its dialect, views and row policies.
@@ -17,12 +18,24 @@ package struct SourceScope: Sendable {
 
     package init() {}
 
-    /// Publishes the views beside the datasets, and has the connection find both.
-    func install(_ datasets: [RelationChange], into catalog: RelationCatalog, _ connection: Connection)
-        throws(LeibrixError)
-    {
+    /// Publishes the views beside the datasets, and has the connection find both. A source may have other columns than
+    /// `records` know of, so the views name theirs.
+    func install(
+        _ datasets: [RelationChange], of records: [DatasetRecord], into catalog: RelationCatalog,
+        _ connection: Connection
+    ) throws(LeibrixError) {
         for schema in searchPath { catalog.addSchema(schema) }
-        try catalog.publish(datasets + views.map { .view(schema: $0.schema, name: $0.name, query: $0.query) })
+        let known: [RelationColumns] = records.map { RelationColumns($0) }
+        let bound: [RelationChange] = views.map { schema, name, query in
+            let text: String = ColumnBindings(ofView: query, among: known)
+                .applied(to: query, of: "view \"\(name)\"", .always) { wanted in
+                    records.first { $0.spec.qualifiedName.folded == wanted.folded }.map {
+                        RelationColumns($0, names: [])
+                    }
+                }
+            return .view(schema: schema, name: name, query: text)
+        }
+        try catalog.publish(datasets + bound)
         let path = searchPath.map { "\(catalog.name).\(sqlIdentifier($0))" }.joined(separator: ",")
         try connection.execute("SET search_path = \(sqlString(path))")
     }

@@ -4,22 +4,33 @@ internal import Columnar
 
 /// Something that knows columns of a dataset by their names.
 package struct ColumnUse: Sendable {
+    package enum Kind: Sendable {
+        /// A policy, or the lock or join of a page. It needs its columns.
+        case condition
+        /// The dataset's own definition, which needs its columns too, and hides nothing from one reader.
+        case option
+        case grant
+        /// A function, a stream or a page. A column that goes does no harm.
+        case reader
+        /// It is bound to the ids of columns, and knows only fields and labels by their names.
+        case view
+    }
+
     /// Such as `policy "own"`.
-    let owner: String
+    package let owner: String
+    package let kind: Kind
     /// Folded. There may be other words among them.
     private var names: Set<String>
     /// Its texts, folded, which may name labels of enums and nested fields.
     private var strings: [String]
-    /// It only shows the columns, so one that goes does no harm.
-    let onlyShows: Bool
 
-    package init(_ owner: String, columns: [String], strings: [String] = [], onlyShows: Bool = false) {
-        (self.owner, names, self.onlyShows) = (owner, Set(columns.map(ColumnDefinition.folded)), onlyShows)
+    package init(_ owner: String, _ kind: Kind, columns: [String], strings: [String] = []) {
+        (self.owner, self.kind, names) = (owner, kind, Set(columns.map(ColumnDefinition.folded)))
         self.strings = strings.map(ColumnDefinition.folded)
     }
 
     /// Every word and quoted name of the text counts. Strings are kept apart, where it is plain where they end.
-    package init(_ owner: String, sql: String, onlyShows: Bool = false) {
+    package init(_ owner: String, _ kind: Kind, sql: String) {
         var (names, strings): ([String], [String]) = ([], [])
         for match in sql.matches(of: #/"(?:[^"]|"")*"|'(?:[^']|'')*'|\w[\w$]*/#) {
             let inner = String(match.output.dropFirst().dropLast())
@@ -33,7 +44,7 @@ package struct ColumnUse: Sendable {
             names += sql.matches(of: #/\w+/#).map { String($0.output) }
             strings.append(sql)
         }
-        self.init(owner, columns: names, strings: strings, onlyShows: onlyShows)
+        self.init(owner, kind, columns: names, strings: strings)
     }
 
     /// Whether it has this name, as a column or as another word.
@@ -41,6 +52,13 @@ package struct ColumnUse: Sendable {
 
     /// Whether one of its strings has this text, as that of an array may.
     func quotes(_ text: String) -> Bool { strings.contains { $0.contains(ColumnDefinition.folded(text)) } }
+
+    /// The same names, for another owner.
+    package func used(by owner: String, as kind: Kind) -> ColumnUse {
+        ColumnUse(owner, kind, columns: Array(names), strings: strings)
+    }
+
+    mutating func exclude(_ folded: Set<String>) { names.subtract(folded) }
 
     /// Makes it rely on all that `other` names too.
     package mutating func include(_ other: ColumnUse) {

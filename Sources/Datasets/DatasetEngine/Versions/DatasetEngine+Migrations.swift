@@ -1,6 +1,7 @@
 // on_schema_change = 'follow': a migration at the source makes a new version with the same definition.
 package import Base
 package import Catalog
+internal import ColumnBinding
 internal import Platform
 package import RemoteCalls
 
@@ -12,6 +13,18 @@ package protocol VersionObserver: Sendable {
     func columnUses(of spec: DatasetSpec) throws(LeibrixError) -> [ColumnUse]
     /// Brings the enum types that were imported with the dataset up to date.
     func renewTypes(of spec: DatasetSpec, formerColumns: [ColumnDefinition]) async
+}
+
+/// What brings a dataset its columns.
+enum ColumnCause: Equatable {
+    /// A load of the version that it has.
+    case load
+    /// A new version of the same definition.
+    case migration
+    /// ALTER DATASET, with the definition that it gives.
+    case alteration(DatasetSpec)
+    /// CREATE OR REPLACE.
+    case replacement
 }
 
 extension DatasetEngine {
@@ -40,9 +53,9 @@ extension DatasetEngine {
         let record: DatasetRecord = try requireDataset(key).record
         let whole: DatasetRecord = try requireDataset(record.spec.wholeKey ?? key).record
         let found = try loader.check(whole.spec, requireCatalog(whole.spec.catalog), call)
-        try requireSafeColumns(found.columns, after: record)
+        let columns: SourceColumns = try admitColumns(found.columns, after: record, by: .migration)
         var spec: DatasetSpec = whole.spec
-        spec.advance(revision: max(nowMicros, spec.revision + 1), schema: found.schema, columns: found.columns)
+        spec.advance(revision: max(nowMicros, spec.revision + 1), schema: found.schema, columns: columns)
         return NextVersion(
             old: whole.spec, spec: spec, formerColumns: whole.knownColumns, columns: found.columns.columns)
     }
@@ -61,24 +74,30 @@ extension DatasetEngine {
         done.wait(milliseconds: Self.typesWaitMS)
     }
 
-    /// Throws `incompatibleSchema` if a dataset that follows its source must not get these columns. `record` has
-    /// those of this copy; one without any is held to those that its version was checked against. Blocks.
-    func requireSafeColumns(_ after: SourceColumns, after record: DatasetRecord) throws(LeibrixError) {
+    /// Every set of columns that a dataset gets passes here: those of a load, of ALTER DATASET and of a new version.
+    /// Returns them with their ids. Throws `incompatibleSchema` if something that knows columns by their names would
+    /// change its meaning, unless it is the administrator's CREATE OR REPLACE. Blocks.
+    func admitColumns(_ after: SourceColumns, after record: DatasetRecord, by cause: ColumnCause)
+        throws(LeibrixError) -> SourceColumns
+    {
         let spec: DatasetSpec = record.spec.wholeKey.flatMap { self.record($0)?.spec } ?? record.spec
-        var own = SourceColumns(record.columns, origins: record.origins)
-        if own.origins.ids.isEmpty, let checked = spec.checkedColumns { own.origins = checked.origins }
-        guard spec.onSchemaChange == .follow, let before = own.columns.isEmpty ? spec.checkedColumns : own,
-            before != after
-        else { return }
-        let grants: [ColumnUse] = spec.access.grants.compactMap { grant in
-            grant.columns.names.map { ColumnUse("the grant to \(grant.grantee)", columns: $0) }
-        }
-        var migration = SourceMigration(before: before, after: after)
-        migration.renamesInPlace = catalog(spec.catalog)?.type == .mysql
-        if !own.columns.isEmpty { migration.grants = grants }
-        let ownPolicies: [ColumnUse] = spec.policyUses
-        let others: [ColumnUse] = try observer.withLock { $0 }?.columnUses(of: spec) ?? []
-        try migration.requireSafe(for: ownPolicies + grants + [spec.ownUse] + others, of: spec)
+        var known: DatasetRecord = record
+        known.spec.checkedColumns = spec.checkedColumns
+        guard let before = known.acceptedColumns else { return after }
+        let hasCopy: Bool = !record.columns.isEmpty && !record.isOutdated
+        var migration = SourceMigration(before: before, after: after, of: spec, in: catalog(spec.catalog)?.type)
+        migration.knowsAllColumns = hasCopy || before.isComplete
+        let result: SourceColumns = migration.result
+        guard cause != .replacement else { return result }
+        if hasCopy { try migration.refuseNewColumns(grantedBy: spec.grantUses) }
+        guard migration.mayChangeMeaning else { return result }
+        // Rights are rewritten only by the commit of a new version.
+        let next: DatasetSpec = cause == .load ? spec : spec.followingRenames(to: result)
+        let others: [ColumnUse] = try observer.withLock { $0 }?.columnUses(of: next) ?? []
+        let renamed: Set<String> = cause == .load ? [] : Set(result.renames.keys)
+        let own: ColumnUse = if case .alteration(let altered) = cause { altered.ownUse } else { spec.ownUse }
+        try migration.requireSafe(for: next.policyUses(apartFrom: renamed) + next.grantUses + [own] + others)
+        return result
     }
 
     /// For leibrix.loads and the log.
@@ -100,17 +119,29 @@ extension DatasetSpec {
         adopt(schema)
     }
 
-    package var policyUses: [ColumnUse] {
-        access.conditions.sorted { $0.key < $1.key }.map {
-            ColumnUse("policy \($0) on \(qualifiedName)", sql: $1.text)
+    package var policyUses: [ColumnUse] { policyUses(apartFrom: []) }
+
+    /// A name in `renamed` does not count where a relation that the policy reads has it.
+    fileprivate func policyUses(apartFrom renamed: Set<String>) -> [ColumnUse] {
+        access.conditions.sorted { $0.key < $1.key }.map { name, condition in
+            var use = ColumnUse("policy \(name) on \(qualifiedName)", .condition, sql: condition.text)
+            let others: [String] = condition.dependencies.flatMap { $0.columns ?? [] }.map(\.name)
+            use.exclude(renamed.intersection(others.map(ColumnDefinition.folded)))
+            return use
+        }
+    }
+
+    fileprivate var grantUses: [ColumnUse] {
+        access.explicitGrants.compactMap { grant in
+            grant.columns.names.map { ColumnUse("the grant to \(grant.grantee)", .grant, columns: $0) }
         }
     }
 
     fileprivate var ownUse: ColumnUse {
         var names: [String] = selection.columns + dimensions.map(\.column) + constraints.flatMap(\.columns)
         names += [timeColumn, sharding?.column].compactMap(\.self)
-        var use = ColumnUse("the dataset's definition", columns: names, strings: dimensions.flatMap(\.values))
-        use.include(ColumnUse("", sql: selection.filter ?? ""))
+        var use = ColumnUse("the dataset's definition", .option, columns: names, strings: dimensions.flatMap(\.values))
+        use.include(ColumnUse("", .option, sql: selection.filter ?? ""))
         return use
     }
 }

@@ -6,6 +6,7 @@
 //                                     it the name. `VersionSwitch` in Shards drives these steps
 package import Base
 package import Catalog
+internal import ColumnBinding
 internal import ControlStore
 internal import Platform
 package import RemoteCalls
@@ -45,7 +46,9 @@ extension DatasetEngine {
         var spec: DatasetSpec = unchecked
         spec.access = old.replaced(by: asked, revision: spec.revision).access
         spec.adopt(found.schema)
-        if spec.onSchemaChange == .follow { spec.checkedColumns = found.columns }
+        spec.checkedColumns = try await loader.call(check: check) { [self] (_) throws(LeibrixError) in
+            try admitColumns(found.columns, after: record, by: isAlteration ? .alteration(unchecked) : .replacement)
+        }
         return NextVersion(old: old, spec: spec, formerColumns: record.knownColumns, columns: found.columns.columns)
     }
 
@@ -163,6 +166,7 @@ extension DatasetEngine {
         var binding: DatasetBinding = new.spec.binding
         (binding.standing, binding.changes) = (.current, binding.changes + 1)
         new.spec = old.spec.replaced(by: new.spec, revision: new.spec.revision)
+            .followingRenames(to: new.spec.checkedColumns)
         new.spec.binding = binding
         new.spec.keepIndexes(on: next.columns)
         old.spec.binding.standing = .outgoing

@@ -16,11 +16,19 @@ extension RefreshRun {
         return run
     }
 
-    /// When a plan is known. `loading` is the record that the loader was given.
-    func checkColumns(of plan: LoadOutline, loading: DatasetRecord) throws(LeibrixError) {
+    /// When a plan is known: gives its columns their ids. `loading` is the record that the loader was given.
+    func admitColumns(of plan: inout LoadOutline, loading: DatasetRecord) throws(LeibrixError) {
         let record: DatasetRecord = try migratedVersion == nil ? loading : unpinnedDataset().record
-        try engine.requireSafeColumns(
-            SourceColumns(plan.columns, origins: plan.origins ?? record.origins), after: record)
+        let found = SourceColumns(plan.columns, origins: plan.origins ?? record.origins)
+        let cause: ColumnCause = migratedVersion == nil ? .load : .migration
+        let origins: ColumnOrigins = try engine.admitColumns(found, after: record, by: cause).origins
+        // All shards are read by the ids of their dataset's version.
+        if let checked = record.spec.wholeKey.flatMap({ engine.record($0)?.spec.checkedColumns }),
+            !origins.lineage.hasIDs(of: checked.origins.lineage)
+        {
+            throw .migrated(record.spec, "its columns are no longer those of this version")
+        }
+        plan.origins = origins
     }
 
     /// Just before the commit, while the definition cannot change. Nobody waits for a migration, so grants, policies
@@ -33,9 +41,10 @@ extension RefreshRun {
                 .serializationFailure, "dataset \"\(record.spec.name)\" got another version while this one loaded",
                 hint: "It is loaded again by itself.")
         }
-        try checkColumns(of: plan, loading: record)
+        try admitColumns(of: &plan, loading: record)
         var spec: DatasetSpec = record.spec
-        spec.advance(revision: next.revision, schema: next.sourceSchema, columns: next.checkedColumns)
+        let columns = SourceColumns(plan.columns, origins: plan.origins ?? record.origins)
+        spec.advance(revision: next.revision, schema: next.sourceSchema, columns: columns)
         plan.replacement = spec
     }
 }
@@ -46,7 +55,15 @@ extension SourceTable {
         found.table = identity
         for name in columns.map(\.foldedName) {
             found.ids[name] = columnNumbers[name] ?? origins[name]?.id
+            found.collations[name] = collations[name]
         }
-        return found.ids.isEmpty ? ColumnOrigins() : found
+        if found.ids.isEmpty { found.table = "" }
+        found.order = self.columns.map(\.foldedName)
+        return found
+    }
+
+    func sourceColumns(selectedBy spec: DatasetSpec) throws(LeibrixError) -> SourceColumns {
+        let selected: [ColumnDefinition] = try columns(selectedBy: spec)
+        return SourceColumns(selected, origins: columnOrigins(of: selected))
     }
 }

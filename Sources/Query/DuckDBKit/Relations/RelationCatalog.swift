@@ -36,6 +36,7 @@ public final class RelationCatalog: @unchecked Sendable {
     /// By name. Every DDL statement publishes all system relations again, with the same columns.
     private let systemShapes = Lock<[String: RelationSnapshot]>([:])
     package let tableObserver: Lock<TableObserver?> = Lock(nil)
+    package let filter: Lock<(any PublicationFilter)?> = Lock(nil)
 
     /// Of the last publication; each has a larger one.
     public var version: UInt64 { published.load(ordering: .acquiring) }
@@ -66,6 +67,15 @@ public final class RelationCatalog: @unchecked Sendable {
     public func publish(
         _ changes: [RelationChange], overlay: UInt64 = 0, ended: UInt64 = 0, otherNames: [String: String]? = nil
     ) throws(LeibrixError) -> UInt64 {
+        var publication = Publication(changes, overlay: overlay)
+        (publication.ended, publication.otherNames) = (ended, otherNames)
+        guard let filter = filter.withLock({ $0 }) else { return try apply(publication) }
+        return try filter.publish(publication, apply: apply)
+    }
+
+    private func apply(_ publication: Publication) throws(LeibrixError) -> UInt64 {
+        let (changes, otherNames) = (publication.changes, publication.otherNames)
+        let (overlay, ended): (UInt64, UInt64) = (publication.overlay, publication.ended)
         let arena = NameArena()
         var kept: [RelationSnapshot] = []
         var parts: [lbx_change] = unsafe []

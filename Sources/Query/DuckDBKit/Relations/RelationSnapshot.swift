@@ -28,6 +28,8 @@ public final class RelationSnapshot: @unchecked Sendable {
     /// Of a dataset: its epochs that have rows. Set before it is published.
     package internal(set) var epochIDs: [UInt64] = []
     package internal(set) var laterSegmentIDs: Set<UInt64> = []
+    /// Of a dataset, for the catalog's `PublicationFilter`. Set before it is published.
+    package var columnIDs: (any Sendable)?
 
     /// Throws `internal` when a layout's encoding or width does not fit its column's type.
     /// Complexity: O(row groups * columns).

@@ -44,7 +44,7 @@ package struct ValueBounds: Sendable, Equatable {
 }
 
 extension RelationSnapshot {
-    /// A relation that is read by stages. `rows` is exact; `distinct` has an estimate for each column, or 0.
+    /// A relation that is read by stages. `rows` is exact, and `distinct` has an estimate for each column, or 0.
     public convenience init(columns: [RelationColumn], rows: Int, distinct: [UInt64], shards: RelationShards) throws(LeibrixError) {
         let statistics = distinct.map { ColumnStatistics(nullCount: ColumnStatistics.nullsUnknown, distinct: $0) }
         try self.init(columns: columns, facts: RelationFacts(rows: rows, columns: statistics, version: 1))

@@ -77,6 +77,7 @@ struct SystemColumns: Sendable {
                 schema table index index_id unique keys depth nodes leaves bytes mean_error max_error splits expansions
                 retrains checked_at check entry_bytes gap_bytes structure_bytes loading
                 """),
+        "invalid_definitions": .init(.role, all: "tenant kind schema name relation owner", owner: "reason"),
         "loads": .init(
             .dataset,
             all: """

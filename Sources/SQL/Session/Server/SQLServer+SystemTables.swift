@@ -13,7 +13,7 @@ extension SQLServer {
     public var systemTables: [SystemTable] {
         [
             queriesTable, sessionsTable, settingsTable, metricsTable, locksTable, storedSubqueriesTable, shapesTable,
-            memoryTable,
+            memoryTable, invalidDefinitionsTable,
         ]
     }
 

@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import ColumnBinding
 internal import SQLSyntax
 internal import SessionCore
 internal import StreamHost
@@ -53,7 +54,7 @@ struct DatasetReaders {
         try await context.tracked { control async throws(LeibrixError) in
             try await context.defining(control) { tables async throws(LeibrixError) in
                 for case var view? in ids.map({ tables.catalog.view($0) }) {
-                    view.sql = renamed(view.sql, to: new)
+                    view.sql = ColumnBindings.renaming(dataset, to: new, markedIn: renamed(view.sql, to: new))
                     view.definition = renamed(view.definition, to: new, isInPath: true)
                     let outcome = try tables.put(view)
                     if outcome != .done { return outcome }

@@ -34,11 +34,13 @@ package struct PolicyText {
 
     /// With a missing dependency, a condition that cannot be planned: its readers get an error, and never rows.
     package func enforced(named name: String, _ directory: DatasetDirectory) -> String {
-        for dependency in dependencies {
-            guard let lost = loss(of: dependency) ?? Self.loss(of: dependency, in: directory) else { continue }
-            return Self.failure(of: name, lacking: lost)
-        }
+        if let lost = loss(in: directory) { return Self.failure(of: name, lacking: lost) }
         return (try? translated(forEngine: true)) ?? "false"
+    }
+
+    /// The first thing that the condition lacks, in words.
+    package func loss(in directory: DatasetDirectory) -> String? {
+        dependencies.firstNonNil { loss(of: $0) ?? Self.loss(of: $0, in: directory) }
     }
 
     /// Nobody can create a relation in this schema. The error shows its name up to the first space or dot.

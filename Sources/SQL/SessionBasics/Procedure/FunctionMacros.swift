@@ -105,7 +105,7 @@ extension FunctionDefinition {
     /// Earlier releases gave the body the function's own name, and a form for each number of arguments that defaults allow.
     fileprivate var hasEarlierMacro: Bool { !macro.hasPrefix(Self.bodyPrefix) }
 
-    fileprivate var bodyMacro: String {
+    package var bodyMacro: String {
         // PostgreSQL lets a STABLE function change settings.
         let hasEffects: Bool = volatility == "VOLATILE" || body.lowercased().contains("set_config")
         let macro = hasEffects ? macro : macro.replacing("lbx_called(", with: "lbx_called_stable(")

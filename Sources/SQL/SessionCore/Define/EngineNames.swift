@@ -2,6 +2,7 @@
 package import Base
 package import Catalog
 internal import Collations
+internal import ColumnBinding
 internal import DuckDBKit
 internal import Platform
 internal import SQLSyntax
@@ -13,7 +14,7 @@ package struct EngineNames: StatementWork {
 
     /// The functions of a name take the place of those before.
     package func announce(function name: String, _ control: StatementControl) async throws(LeibrixError) {
-        let macros = FunctionMacros(name, context.tableCatalog.functions)
+        let macros = FunctionMacros(name, context.boundDefinitions.functions(named: name))
         try await draft(context.server.ownFunctions.withLock { macros.statements(replacing: &$0) }, control)
     }
 

@@ -24,6 +24,7 @@ extension SQLSession {
         -> PreparedStatement
     {
         try server.renewCollations()
+        try server.renewBoundFunctions()
         if let last = transaction.lastStatementOffset, nesting.depth == 0 {
             transaction.hasLaterStatements = statement.offset < last
         }
@@ -65,6 +66,7 @@ extension SQLSession {
         try refuseInFailedBlock(parsed.statement)
         tables?.renewDefinitions()
         try server.renewCollations()
+        try server.renewBoundFunctions()
         let source = PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis)
         let prepared = try await plan(parsed, statement, types).made(of: source)
         measured = prepared.object as? SessionPlan

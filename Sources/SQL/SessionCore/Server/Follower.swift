@@ -1,6 +1,7 @@
 // The SQL layer of a server that follows a log archive: read-only, and told of definitions that no session made.
 package import Base
 package import Catalog
+internal import ColumnBinding
 internal import Columnar
 package import DuckDBKit
 internal import Platform
@@ -59,7 +60,7 @@ extension SQLServer {
             !types.isEmpty || old.function($0.id) != new.function($0.id)
         }
         for name in Set(changed.map(\.name)) {
-            let macros = FunctionMacros(name, new.functions)
+            let macros = FunctionMacros(name, boundDefinitions(new).functions(named: name))
             for statement in ownFunctions.withLock({ macros.statements(replacing: &$0) }) {
                 try connection.makeDialectMacro(statement)
             }

@@ -16,7 +16,7 @@ package final class CollationState: Sendable {
         /// Under the source's names.
         var checked: DatabaseCollations?
         var catalogVersion: UInt64?
-        var mirrors: [DatasetName: DatasetName] = [:]
+        var mirrors: [DatasetName: SourceRelation] = [:]
     }
 
     fileprivate let database: Database
@@ -95,17 +95,17 @@ extension SQLServer {
             }
             basis = CollationState.Basis(encoded: encoded, checked: checked)
         }
-        guard let checked = basis.checked, checked.isNeeded else { return nil }
+        guard let checked = basis.checked else { return nil }
         if basis.catalogVersion != catalogVersion {
             (basis.catalogVersion, basis.mirrors) = (catalogVersion, mirrorOrigins(of: checked.catalog))
         }
-        var origins: [DatasetName: DatasetName] = basis.mirrors
+        var origins: [DatasetName: SourceRelation] = basis.mirrors
         for dataset in datasets?.directory.all ?? [] where dataset.spec.source.first == checked.catalog {
-            let path: [String] = dataset.spec.postgresPath
-            origins[dataset.spec.qualifiedName] = DatasetName(schema: path[0], name: path[1])
+            origins[dataset.spec.qualifiedName] = SourceRelation(dataset)
         }
         // A drop-in server's relations are collated from the moment in which they appear.
-        return checked.localized(origins, standsIn: record?.databaseAlias != nil)
+        let local: DatabaseCollations = checked.localized(origins, standsIn: record?.databaseAlias != nil)
+        return local.isNeeded ? local : nil
     }
 
     private func checkedCollations(_ encoded: String) throws(LeibrixError) -> DatabaseCollations {
@@ -118,13 +118,11 @@ extension SQLServer {
         }
     }
 
-    private func mirrorOrigins(of catalog: String?) -> [DatasetName: DatasetName] {
-        var origins: [DatasetName: DatasetName] = [:]
+    private func mirrorOrigins(of catalog: String?) -> [DatasetName: SourceRelation] {
+        var origins: [DatasetName: SourceRelation] = [:]
         for table in tables?.catalog.tables ?? [] {
-            guard let origin = table.mirror, origin.catalog == catalog, let layout = try? JSON.parse(origin.layout),
-                let schema = layout["schema"]?.string, let name = layout["name"]?.string
-            else { continue }
-            origins[DatasetName(schema: table.schema, name: table.name)] = DatasetName(schema: schema, name: name)
+            guard let origin = table.mirror, origin.catalog == catalog else { continue }
+            origins[DatasetName(schema: table.schema, name: table.name)] = SourceRelation(origin)
         }
         return origins
     }

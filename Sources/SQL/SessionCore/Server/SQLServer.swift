@@ -63,6 +63,7 @@ public final class SQLServer: Sendable {
     private let measured: Measured
     private let isShutDown = Atomic<Bool>(false)
     private let transactions = Atomic<UInt64>(1_000)
+    let boundFunctions: BoundFunctionState
 
     /// The public initializer, in the target Session, names the families.
     package init(
@@ -110,6 +111,7 @@ public final class SQLServer: Sendable {
             for macro in FunctionMacros(name, functions).statements(replacing: &names) { try connection.makeDialectMacro(macro) }
         }
         ownFunctions = Lock(names)
+        boundFunctions = BoundFunctionState(database)
         facts = try EngineFacts(database, watching: Privileges.readersByText + Privileges.ofAdministrators, own: names)
         defaults = SettingsDefaults(configuration, zones: facts.zones)
         results = ResultCache(

@@ -1,5 +1,6 @@
 package import Base
 package import Catalog
+internal import ColumnBinding
 internal import Columnar
 internal import SQLSyntax
 package import SessionCore
@@ -92,10 +93,9 @@ extension SQLSession {
             if lender != nil { user = caller }
             settings.restore(function.settings.keys, of: layers)
         }
-        let block =
-            function.language == "plpgsql"
-            ? try ProcedureBlock(function.body) : try ProcedureBlock(statements: function.body)
-        let run = ProcedureRun(session: self, text: try SQLText(function.body), control: control, function: function)
+        let body: String = try context.boundDefinitions.body(of: function)
+        let block = function.language == "plpgsql" ? try ProcedureBlock(body) : try ProcedureBlock(statements: body)
+        let run = ProcedureRun(session: self, text: try SQLText(body), control: control, function: function)
         try await asBlock { () async throws(LeibrixError) in
             for (name, values) in function.settings { try settings.set(name, values, .local) }
             try await prepare(run)

@@ -390,6 +390,7 @@ extension FunctionDefinition {
             "columns": .array(columns.map(\.coded)), "set": .bool(returnsSet), "strict": .bool(isStrict), "procedure": .bool(isProcedure),
             "definer": .bool(isDefiner), "namesake": .bool(isNamesake), "privileges": privileges.map { .array($0.map(\.coded)) } ?? .null,
             "volatility": .string(volatility), "comment": .optional(comment), "mirror": mirror?.coded ?? .null,
+            "columnMark": .string(columnMark),
             "settings": .array(settings.sorted { $0.key < $1.key }.map { .array(([$0.key] + $0.value).map { .string($0) }) }),
         ]
     }
@@ -414,6 +415,7 @@ extension FunctionDefinition {
         isProcedure = json.flag("procedure")
         mirror = json["mirror"].flatMap { MirrorOrigin(coded: $0) }
         volatility = json["volatility"]?.string ?? volatility
+        columnMark = json["columnMark"]?.string ?? ""
         comment = json["comment"]?.string
         for setting in (json["settings"]?.array ?? []).map({ $0.array?.compactMap(\.string) ?? [] }) where !setting.isEmpty {
             settings[setting[0]] = Array(setting.dropFirst())

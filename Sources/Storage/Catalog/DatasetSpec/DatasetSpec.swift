@@ -8,7 +8,7 @@ public struct DatasetSpec: Sendable, Hashable {
     package var version: Int64 = 1
     /// nil, where nobody has chosen, means `stop`.
     package var onSchemaChange: SchemaChangeAction?
-    /// Of a dataset that follows schema changes: the columns that this version was checked against.
+    /// The columns that this version was checked against. Releases before 0.9 kept them only with `follow`.
     package var checkedColumns: SourceColumns?
     /// catalog, then the table's path in it (namespaces and table).
     public var source: [String]

@@ -8,18 +8,34 @@ package enum SchemaChangeAction: String, Sendable {
     case follow
 }
 
-/// What a source knows its columns by, apart from their names. Empty for a source that has only names.
+/// What a source knows its columns by, apart from their names, and what the dataset knows them by.
 package struct ColumnOrigins: Sendable, Hashable {
     /// Identifies the table. The ids of two tables say nothing about each other.
     package var table: String = ""
-    /// By folded name.
+    /// By folded name. Empty for a source that has only names.
     package var ids: [String: String] = [:]
+    /// The folded names of all the source's columns, in its order. Releases before 0.9 left it empty.
+    package var order: [String] = []
+    package var lineage = ColumnLineage()
+    /// By folded name: the OIDs that the collations of PostgreSQL's columns have there.
+    package var collations: [String: String] = [:]
 
     package init() {}
 
-    package init(json: JSON) { (table, ids) = (json["table"]?.string ?? "", CatalogSpec.strings(json["ids"])) }
+    package init(json: JSON) {
+        (table, ids) = (json["table"]?.string ?? "", CatalogSpec.strings(json["ids"]))
+        (order, lineage) = (json["order"]?.names ?? [], ColumnLineage(json: json["lineage"] ?? .null))
+        collations = CatalogSpec.strings(json["collations"])
+    }
 
-    package var json: JSON { ids.isEmpty ? .null : ["table": .string(table), "ids": CatalogSpec.json(ids)] }
+    package var json: JSON {
+        guard self != ColumnOrigins() else { return .null }
+        let all: JSON = [
+            "table": .string(table), "ids": CatalogSpec.json(ids), "order": order.isEmpty ? .null : JSON(names: order),
+            "lineage": lineage.json, "collations": collations.isEmpty ? .null : CatalogSpec.json(collations),
+        ]
+        return .object((all.members ?? []).filter { !$0.value.isNull })
+    }
 }
 
 /// The columns that a dataset reads of its source, at one moment.
@@ -30,6 +46,9 @@ package struct SourceColumns: Sendable, Hashable {
     package init(_ columns: [ColumnDefinition], origins: ColumnOrigins) {
         (self.columns, self.origins) = (columns, origins)
     }
+
+    /// False for those that a release before 0.9 has checked: columns may have been added before the upgrade.
+    package var isComplete: Bool { !origins.order.isEmpty }
 }
 
 extension SourceColumns: ControlRecordCoding {

@@ -61,6 +61,8 @@ public struct FunctionDefinition: Sendable, Hashable {
     public var privileges: [PrivilegeGrant]?
     /// Set for one that was imported, and follows its source.
     package var mirror: MirrorOrigin?
+    /// The mark of the `ColumnBindings` of a body in SQL. Releases before 0.9 left it empty.
+    package var columnMark: String = ""
 
     public init(id: TableID, schema: String, name: String, body: String, owner: String) {
         self.id = id

@@ -29,6 +29,8 @@ final class ImportScope {
         let id: TableID
         var dataset: DatasetRecord?
         var obstacle: String?
+        /// What its columns' names stood for at the source when it got them.
+        var origins = ColumnOrigins()
     }
 
     /// The views that are imported so far.
@@ -54,6 +56,10 @@ final class ImportScope {
             } else if !mirror.source.keepsDefinitions {
                 relation.obstacle = "mirror was created without keep_definitions"
             }
+            relation.origins.table = String(mirror.source.identity.prefix { $0 != " " })
+            for column in mirror.source.columns {
+                relation.origins.ids[ColumnDefinition.folded(column.name)] = column.number.map { String($0) }
+            }
             mirrors[mirror.source.path] = relation
         }
     }
@@ -72,7 +78,7 @@ final class ImportScope {
         return datasets[path]?.min { rank($0) < rank($1) }.map {
             Relation(
                 name: $0.record.spec.qualifiedName, id: TableID(TableID.derived(from: ["dataset"] + path)),
-                dataset: $0.record, obstacle: $0.obstacle.map { "dataset " + $0 })
+                dataset: $0.record, obstacle: $0.obstacle.map { "dataset " + $0 }, origins: $0.record.origins)
         }
     }
 
@@ -86,10 +92,26 @@ final class ImportScope {
         return relation
     }
 
+    /// Throws `notSupported` while a name in the source's query means another column here.
+    func requireSameColumns(_ view: SourceView, _ base: ImportBase, near schema: String) throws(LeibrixError) {
+        for column in view.columnNumbers {
+            guard let origins = relation(Array(column[..<2]), base, near: schema)?.origins, origins.table == column[3],
+                let number = origins.ids[ColumnDefinition.folded(column[2])], number != column[4]
+            else { continue }
+            throw LeibrixError(
+                .notSupported, "it reads \(column[..<3].joined(separator: ".")), which is still another column here")
+        }
+    }
+
     /// What a definition that reads it was bound to.
     func shape(of relation: Relation) -> [String] {
         let columns: [ColumnDefinition] = relation.dataset?.columns ?? catalog.columns(of: relation.id) ?? []
-        return [String(relation.id.rawValue)] + columns.map { "\($0.name) \($0.type)" }
+        let ids: [String] = columns.compactMap { column in
+            relation.dataset.map { $0.lineage.id(of: column.name) }.flatMap {
+                $0 == ColumnLineage.firstID(of: column.name) ? nil : $0
+            }
+        }
+        return [String(relation.id.rawValue)] + ids + columns.map { "\($0.name) \($0.type)" }
             + (catalog.table(relation.id)?.columns ?? []).map { String($0.userType?.rawValue ?? 0) }
     }
 

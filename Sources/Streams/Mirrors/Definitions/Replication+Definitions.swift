@@ -85,6 +85,7 @@ extension Replication {
         for dataset in datasets.sorted(by: { $0.record.spec.name < $1.record.spec.name }) {
             hasher.combine([dataset.record.spec.name, String(dataset.record.spec.revision), String(dataset.isLoading)])
             hasher.combine(dataset.record.columns)
+            hasher.combine(dataset.record.origins)
         }
         return hasher.finalize()
     }

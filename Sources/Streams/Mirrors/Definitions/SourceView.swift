@@ -31,6 +31,8 @@ package struct SourceView: Sendable {
     package var collationsIfPresent: (oids: Set<String>, use: CollationUse) = ([], CollationUse())
     /// One of the source's own collations that it names.
     package var namedCollation: String?
+    /// The columns that it reads: each one's schema, relation, name, relation's OID and number. Read after the query.
+    package var columnNumbers: [[String]] = []
 
     package init() {}
 }

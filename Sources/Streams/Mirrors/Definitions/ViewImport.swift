@@ -221,6 +221,7 @@ final class ViewImport {
             relation: { (path) throws(LeibrixError) in try scope.require(path, view.base, near: view.name.schema).name
             },
             type: scope.type)
+        try scope.requireSameColumns(described, view.base, near: view.name.schema)
         if let use = described.collations.rows, old?.isCollationChecked != false {
             throw LeibrixError(.notSupported, "it \(use)")
         }

@@ -21,6 +21,8 @@ struct Migration {
     private(set) var doubt: String?
     /// They may have brought rows that the log does not have.
     private(set) var newPartitions: [String] = []
+    /// The names that a new column has taken from a dropped one.
+    private var namesakes: Set<String> = []
 
     /// Throws `incompatibleSchema` where not even a new snapshot helps.
     init(from old: SourceTable, to current: SourceTable, _ alteration: Alteration?) throws(LeibrixError) {
@@ -38,6 +40,12 @@ struct Migration {
         }
         try table.requireMirrorable()
         judgeRows(alteration)
+    }
+
+    /// The name that a mirror's column has from now on; nil if it has gone.
+    func successor(of name: String) -> String? {
+        guard old.columns.contains(where: { $0.name == name }) else { return name }
+        return namesakes.contains(name) ? nil : successors[name]
     }
 
     static func incompatible(_ reason: String) -> LeibrixError {
@@ -61,6 +69,7 @@ struct Migration {
             }
             places[index] = place
             replaced.insert(column.name)
+            namesakes.insert(column.name)
             reloadReason = "column \"\(column.name)\" of \(old.text) was replaced"
         }
         return places

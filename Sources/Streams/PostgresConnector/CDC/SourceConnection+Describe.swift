@@ -43,6 +43,7 @@ extension SourceConnection {
             var column = SourceTable.Column(
                 name: row[5], declared: row[6], oid: UInt32(row[7]) ?? 0, modifier: Int(Int32(row[8]) ?? -1),
                 arrays: Int(row[14]) ?? 0, labels: (try? JSON.parse(row[13]))?.array?.compactMap(\.string))
+            column.collation = row[20].isEmpty ? nil : row[20]
             (column.number, column.invariants) = (Int(row[4]), Set(invariants[row[4]] ?? []))
             column.startsNull = row[11] == "f" && !family.filledColumns.contains(row[4])
             if keepsDefinitions, let declared = Self.typeName(row[17]), let base = Self.typeName(row[18]) {
@@ -116,7 +117,7 @@ extension SourceConnection {
               CASE WHEN a.attgenerated <> '' THEN 'generated ' || coalesce(
                 (SELECT md5(adbin::text) FROM pg_attrdef WHERE adrelid = c.oid AND adnum = a.attnum), '') END,
               EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'),
-              \(names[0]), \(names[1]), scale(0::money::numeric)
+              \(names[0]), \(names[1]), scale(0::money::numeric), nullif(a.attcollation, 0)
             FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
             JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
             CROSS JOIN LATERAL (
@@ -128,7 +129,7 @@ extension SourceConnection {
               SELECT chain.* FROM chain JOIN pg_type t ON t.oid = type WHERE NOT \(wraps)) b
             LEFT JOIN pg_index i ON \(Self.isIdentityIndex)
             WHERE n.nspname = \(sqlString(schema)) AND c.relname = \(sqlString(name)) ORDER BY a.attnum
-            """, width: 20)
+            """, width: 21)
     }
 
     /// The log has the rows that their actions change, so they are descriptions only.

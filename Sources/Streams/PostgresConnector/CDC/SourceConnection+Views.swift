@@ -66,6 +66,12 @@ extension SourceConnection {
                 view.refusal = "it uses the source's \(kind) \(name.joined(separator: "."))"
             }
         }
+        view.columnNumbers = try rows(
+            """
+            SELECT nspname, relname, attname, attrelid, attnum
+            FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, \(Self.columns(readBy: "\(oid)"))
+              AND c.oid = attrelid
+            """, width: 5)
         // The engine orders by a collation only in a statement that reads a relation of the source.
         if view.relations.isEmpty { view.collationsIfPresent.use = view.collations }
         return view

@@ -1,5 +1,6 @@
 package import Base
 package import Catalog
+internal import ColumnBinding
 internal import Columnar
 internal import Platform
 internal import SQLPlanning
@@ -107,7 +108,9 @@ extension ViewMaintenance {
         }
         let list = columns.enumerated().map { "CAST(c\($0) AS \($1.type)) AS \(sqlIdentifier($1.name))" }
         let aliases = columns.indices.map { "c\($0)" }.joined(separator: ", ")
-        return "SELECT \(list.joined(separator: ", ")) FROM (\(sql)\n) AS computed (\(aliases))"
+        // Like its stream, it knows columns by their names.
+        let mark: String = ColumnBindings().mark
+        return "SELECT \(list.joined(separator: ", ")) FROM (\(sql)\(mark)\n) AS computed (\(aliases))"
     }
 
     /// What the author of a new stream or view should know.

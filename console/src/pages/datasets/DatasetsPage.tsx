@@ -8,6 +8,7 @@ import { useLoad, useSession } from "../../lib/hooks";
 import { AddDatasets } from "./AddDatasets";
 import { Dataset, DatasetDetails, health } from "./DatasetDetails";
 import { FilePreview } from "./FilePreview";
+import { InvalidDefinitions } from "./InvalidDefinitions";
 import { loadMissing, NotImported } from "./NotImported";
 import { FileTable } from "./sources";
 import { UploadedFiles } from "./UploadedFiles";
@@ -80,6 +81,7 @@ export function DatasetsPage() {
           </Card>
         </>
       )}
+      {systemTables.has("invalid_definitions") && <InvalidDefinitions />}
       {!!missing.data?.length && <NotImported rows={missing.data} onPreview={setPreviewed} />}
       {selected && <DatasetDetails key={selected.dataset} dataset={selected} onChange={state.reload} />}
       {user.is_administrator && isIdle && <UploadedFiles onChange={missing.reload} />}

@@ -85,6 +85,12 @@ extension TablePolicy.Condition {
         return PolicyText(policy, on: own.path, catalog, inlining: inlining).enforced(named: name, directory)
     }
 
+    /// The first thing that it lacks, in words.
+    package func loss(in catalog: TableCatalog, _ directory: DatasetDirectory) -> String? {
+        guard let policy = current(catalog) else { return "a column of \(own.name)" }
+        return PolicyText(policy, on: own.path, catalog).loss(in: directory)
+    }
+
     fileprivate func shown(_ catalog: TableCatalog) -> TablePolicy.Condition {
         var shown = self
         shown.text = current(catalog).map { PolicyText($0, on: own.path, catalog).shown } ?? text

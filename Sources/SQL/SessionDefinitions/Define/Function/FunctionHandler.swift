@@ -27,6 +27,7 @@ struct FunctionHandler: StatementWork {
                 let grants = context.tableCatalog.defaultGrants(.function, in: function.schema, of: context.user.name)
                 if grants != function.grants { function.privileges = grants }
             }
+            function.columnMark = try await context.columnMark(of: function)
             try await put(try await withMacro(function, control), control)
         } catch {
             var error = error

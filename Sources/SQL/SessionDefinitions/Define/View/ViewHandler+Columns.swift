@@ -3,6 +3,7 @@
 internal import Analyzer
 internal import Base
 internal import Catalog
+internal import ColumnBinding
 internal import Columnar
 internal import SQLSyntax
 internal import SessionCore
@@ -14,6 +15,7 @@ extension ViewHandler {
         guard !names.isEmpty else { return }
         let changed = context.tableCatalog.withPartitions(relation)
         for var view in context.tableCatalog.views where view.partition == nil && !changed.isDisjoint(with: view.reads) {
+            view.definition = context.boundDefinitions.definition(of: view)
             let text = try SQLText(view.definition)
             try refuseNaturalJoin(view, text, names, beside: changed)
             guard let definition = uses(view)?.pinning(names, stars: grows, in: text), definition != view.definition else { continue }
@@ -42,11 +44,7 @@ extension ViewHandler {
         var fixed: [(use: StarredRelations.Use, columns: [String])] = []
         for use in starred.uses {
             guard case .dataset(let record)? = resolver.resolve(use.schema, use.name) else { continue }
-            let path: [String] = [record.spec.relationPath.schema, record.spec.relationPath.name]
-            let all: String = "SELECT * FROM " + path.map(sqlIdentifier).joined(separator: ".")
-            let plan: EnginePlan = try await context.planner.enginePlan(
-                try context.server.parsed.parse(all), [], range: 0..<all.utf8.count, tag: "SELECT")
-            fixed.append((use, plan.description.columns.map(\.name)))
+            fixed.append((use, try await context.columnNames(of: record.spec)))
         }
         return StarredRelations.fixing(fixed, in: text)
     }

@@ -2,6 +2,7 @@
 // with their schemas, columns by the names that they had when it was made.
 internal import Base
 internal import Catalog
+internal import ColumnBinding
 internal import Columnar
 internal import Doorway
 internal import DuckDBKit
@@ -201,7 +202,9 @@ struct ViewHandler: StatementWork {
         }
         let given = ViewText.hasStar(tree) ? plan.description.columns.map(\.name) : nil
         let mark = context.planner.dialectMark(forView: try SQLText(whole))
-        let query: String = try await fixingDatasetColumns(in: whole, isMaterialized: isMaterialized)
+        var query: String = try await fixingDatasetColumns(in: whole, isMaterialized: isMaterialized)
+        let bindings: ColumnBindings = try await context.bindings(ofView: query)
+        if !bindings.isEmpty { query += bindings.mark }
         return (TwinNames.shown(Self.named(query + mark, given, columns.map(\.name))), reads.sorted())
     }
 

@@ -1,0 +1,93 @@
+package import Base
+package import Catalog
+
+/// Views and SQL functions as they read the datasets and mirrors of one moment.
+package struct BoundDefinitions: Sendable {
+    private let directory: DatasetDirectory
+    private let catalog: TableCatalog
+
+    package init(_ directory: DatasetDirectory, _ catalog: TableCatalog) {
+        (self.directory, self.catalog) = (directory, catalog)
+    }
+
+    package func relation(_ name: DatasetName) -> RelationColumns? {
+        guard let id = catalog.lookup(schema: name.schema, name: name.name)?.id else {
+            return directory.dataset(schema: name.schema, name: name.name).map { RelationColumns($0) }
+        }
+        return catalog.table(id).flatMap { $0.mirror == nil ? nil : RelationColumns(mirror: $0) }
+    }
+
+    /// Only a dataset whose columns have changed makes a difference to what an earlier release has stored.
+    private var changedDatasets: [RelationColumns] {
+        directory.all.filter { $0.lineage.firstNames != nil }.map { RelationColumns($0) }
+    }
+
+    package func bindings(of view: ViewDefinition) -> ColumnBindings {
+        ColumnBindings(ofView: view.sql, among: changedDatasets)
+    }
+
+    /// A view's query as its author would have to write it today.
+    package func definition(of view: ViewDefinition) -> String {
+        bindings(of: view).applied(to: view.definition, of: view.title, .whereNeeded, relation)
+    }
+
+    /// Why a view is invalid. One over a mirror was rewritten when it became so.
+    package func failure(of view: ViewDefinition) -> String? {
+        ColumnBindings.failure(writtenIn: view.sql) ?? bindings(of: view).failure(of: view.title, relation)?.message
+    }
+
+    /// Empty for a body in PL/pgSQL, which is bound when it runs, as in PostgreSQL.
+    private func bindings(of function: FunctionDefinition) -> ColumnBindings {
+        guard function.language == "sql" else { return ColumnBindings() }
+        if let marked = ColumnBindings(markedIn: function.columnMark) { return marked }
+        let body: String = ColumnDefinition.folded(function.body)
+        let named: [DatasetRecord] = directory.all.filter { body.contains($0.spec.qualifiedName.folded.name) }
+        // Its author's search path is not known.
+        return ColumnBindings(upgrading: function.body, among: named.map { RelationColumns($0) }) { dataset in
+            named.count { $0.spec.qualifiedName.folded.name == dataset.folded.name } == 1
+                && catalog.schemas.allSatisfy { catalog.lookup(schema: $0.name, name: dataset.name) == nil }
+        }
+    }
+
+    package func failure(of function: FunctionDefinition) -> LeibrixError? {
+        bindings(of: function).failure(of: function.title, relation)
+    }
+
+    /// Those of all schemas, each as `current` gives it.
+    package func functions(named name: String) -> [FunctionDefinition] {
+        catalog.functions.filter { $0.name.lowercased() == name.lowercased() }.map(current)
+    }
+
+    /// With the macro that reads its own columns. That is not published with the relations, so it always names the
+    /// columns in subqueries.
+    package func current(_ function: FunctionDefinition) -> FunctionDefinition {
+        guard !function.runsStatements else { return function }
+        var current: FunctionDefinition = function
+        current.macro = bindings(of: function).applied(
+            to: function.macro, of: function.title, .always, engineNames: catalog.twins.engineNames, relation)
+        return current
+    }
+
+    /// The same for a body that the session runs. Throws why it is invalid.
+    package func body(of function: FunctionDefinition) throws(LeibrixError) -> String {
+        let bindings: ColumnBindings = bindings(of: function)
+        if let failure = bindings.failure(of: function.title, relation) { throw failure }
+        return bindings.applied(to: function.body, of: function.title, .always, relation)
+    }
+
+    /// A function as its author would have to write it today.
+    package func shown(_ function: FunctionDefinition) -> FunctionDefinition {
+        var shown: FunctionDefinition = function
+        shown.body = bindings(of: function).applied(to: function.body, of: function.title, .whereNeeded, relation)
+        return shown
+    }
+}
+
+extension ViewDefinition {
+    /// As an error names it.
+    package var title: String { "view \"\(name)\"" }
+}
+
+extension FunctionDefinition {
+    fileprivate var title: String { "function \"\(name)\"" }
+}

@@ -1,0 +1,239 @@
+"""Views, SQL functions and rights keep their columns through migrations, or are invalid.
+
+usage: bound_definitions.py LEIBRIX FOLDER
+"""
+
+import shutil
+import sys
+from functools import partial
+from pathlib import Path
+
+import pyarrow as pa
+from check import check, checked, done, equal
+from imports import catalog, load, refused, rows, write
+from own_cluster import failure, until
+from own_server import Server
+from source_servers import postgres
+
+PROGRAM, FOLDER = sys.argv[1:3]
+TABLES = """
+    CREATE TABLE {0}_bills (id int PRIMARY KEY, firm int, unit int, note text, pin text);
+    INSERT INTO {0}_bills VALUES (1, 10, 10, 'plain', 'secret'), (2, 20, 20, 'theirs', 'secret');
+    CREATE TABLE {0}_staff (login text PRIMARY KEY, firm int, area int);
+    INSERT INTO {0}_staff VALUES ('ana', 10, 10), ('bob', 20, 20)"""
+FIRMS = "firm IN (SELECT firm FROM {0}_staff WHERE login = 'ana')"
+DEFINITIONS = [
+    f"CREATE VIEW {{0}}_mine AS SELECT id, note FROM {{0}}_bills WHERE {FIRMS}",
+    "CREATE VIEW {0}_nested AS SELECT note FROM {0}_mine",
+    "CREATE VIEW {0}_correlated AS SELECT id FROM {0}_bills "
+    "WHERE EXISTS (SELECT * FROM {0}_staff WHERE login = 'ana' AND area = unit)",
+    "CREATE VIEW {0}_whole AS SELECT to_json(s)::text AS person FROM {0}_staff s WHERE login = 'ana'",
+    "GRANT SELECT ON {0}_nested, {0}_correlated, {0}_whole TO ana",
+]
+FUNCTIONS = [
+    f"CREATE FUNCTION {{0}}_{name}() RETURNS bigint {options} LANGUAGE sql "
+    f"AS $$ SELECT count(*) FROM {{0}}_bills WHERE {FIRMS} $$"
+    for name, options in [("inlined", "STABLE"), ("definer", "SECURITY DEFINER")]
+]
+
+
+def invalid(prefix: str) -> list:
+    return rows(server, f"SELECT kind, name FROM leibrix.invalid_definitions WHERE name LIKE '{prefix}_%' ORDER BY 2")
+
+
+def columns(connection: object, table: str) -> list[str]:
+    return [column.name for column in connection.execute(f"TABLE {table}").description]
+
+
+class Tables:
+    """Two tables of the source as datasets or mirrors, with views and functions."""
+
+    def __init__(self, kind: str, name: str) -> None:
+        self.kind, self.name = kind, f"{kind}{name}"
+        source.execute(TABLES.format(self.name))
+        for table in f"{self.name}_bills", f"{self.name}_staff":
+            options = "WITH (on_schema_change = 'follow', private = true)" if kind == "dataset" else ""
+            server.execute(f"CREATE {kind} {table} FROM pg.{table} {options}")
+            self.follow(table)
+        self.define(*DEFINITIONS)
+        self.first = self.answers()
+
+    def define(self, *statements: str) -> None:
+        for statement in statements:
+            server.execute(statement.format(self.name))
+
+    def follow(self, table: str) -> None:
+        if self.kind == "dataset":
+            server.execute(f"REFRESH DATASET {table}")
+        sql = f"TABLE {table} ORDER BY 1"
+        until(lambda: not failure(server.execute, sql) and rows(server, sql) == rows(source, sql), 90)
+        until(lambda: columns(server, table) == columns(source, table), 90)
+
+    def alter(self, table: str, *changes: str) -> None:
+        table = f"{self.name}_{table}"
+        touch = f"UPDATE {table} SET {columns(source, table)[0]} = {columns(source, table)[0]}"
+        source.execute("; ".join([*(f"ALTER TABLE {table} {change}" for change in changes), touch]))
+        self.follow(table)
+
+    def answers(self) -> list:
+        with server.connect("ana") as ana:
+            return [rows(ana, f"TABLE {self.name}_{view}") for view in ("nested", "correlated", "whole")]
+
+
+def kept(kind: str) -> None:
+    tables = Tables(kind, "kept")
+    tables.define(*FUNCTIONS)
+    equal(tables.first[:2], [[("plain",)], [(1,)]])
+    for table, *changes in [
+        ("staff", "ADD unit int DEFAULT 20"),
+        ("staff", "RENAME firm TO firm_id"),
+        ("bills", "RENAME note TO spare", "RENAME pin TO note", "RENAME spare TO pin"),
+        ("bills", "DROP note"),
+    ]:
+        tables.alter(table, *changes)
+        equal((changes, tables.answers()), (changes, tables.first))
+        equal(rows(server, f"SELECT {tables.name}_inlined(), {tables.name}_definer()"), [(1, 1)])
+    restart()
+    equal((tables.answers(), invalid(tables.name)), (tables.first, []))
+    equal(rows(server, f"SELECT {tables.name}_inlined(), {tables.name}_definer()"), [(1, 1)])
+    [(dumped,)] = rows(server, f"SELECT pg_get_viewdef('{tables.name}_mine'::regclass)")
+    equal(rows(server, dumped), [(1, "plain")])
+
+
+def lost(kind: str) -> None:
+    tables = Tables(kind, "lost")
+    name = tables.name
+    tables.alter("bills", "DROP note")
+    tables.alter("bills", "RENAME pin TO note")
+    restart()
+    with server.connect("ana") as ana:
+        refused(ana, f"TABLE {name}_nested", "42703", f'view "{name}_mine" is invalid', '"note"')
+        refused(ana, f"SELECT 1 WHERE NOT EXISTS (TABLE {name}_nested)", "42703")
+        equal(rows(ana, f"TABLE {name}_correlated"), [(1,)])
+    equal(invalid(name), [("view", f"{name}_mine")])
+    tables.define("CREATE OR REPLACE VIEW {0}_mine AS SELECT id, note FROM {0}_bills WHERE id = 1", *FUNCTIONS)
+    equal((invalid(name), tables.answers()[0]), ([], [("secret",)]))
+    tables.alter("staff", "DROP firm")
+    for function in "inlined", "definer":
+        refused(server, f"SELECT {name}_{function}()", "42703", f'function "{name}_{function}" is invalid')
+    equal(invalid(name), [("function", f"{name}_definer"), ("function", f"{name}_inlined"), ("view", f"{name}_whole")])
+
+
+def restart() -> None:
+    server.process.kill()
+    server.process.wait()
+    server.__enter__()
+
+
+with postgres("wal_level=logical") as (source, options), Server(PROGRAM, FOLDER) as server:
+    server.execute(f"CREATE CATALOG pg WITH ({options}, dialect = 'postgres'); CREATE USER ana PASSWORD 'p'")
+    for kind in "dataset", "mirror":
+        check(f"a {kind}'s new and renamed columns change no view or function", partial(kept, kind))
+        check(f"what has lost a column of a {kind} is invalid, whatever gets its name", partial(lost, kind))
+
+    @checked
+    def procedural() -> None:
+        """a name that returns stops following where PL/pgSQL may read it, and ALTER DATASET does not accept it"""
+        tables = Tables("dataset", "late")
+        body = "BEGIN RETURN (SELECT min(note) FROM {0}_bills); END"
+        tables.define(f"CREATE FUNCTION {{0}}_note() RETURNS text SECURITY DEFINER LANGUAGE plpgsql AS $$ {body} $$")
+        tables.alter("bills", "DROP note")
+        source.execute("ALTER TABLE datasetlate_bills RENAME pin TO note")
+        for sql in "REFRESH DATASET datasetlate_bills", "ALTER DATASET datasetlate_bills SET (\"where\" = 'id > 0')":
+            refused(server, sql, "55000", "function datasetlate_note")
+
+    @checked
+    def rights() -> None:
+        """a dataset's policy and grants follow a rename, and a grant that is not committed yet fails"""
+        tables = Tables("dataset", "rights")
+        tables.define(f"CREATE POLICY own ON {{0}}_bills USING ({FIRMS})", "GRANT SELECT ON {0}_staff TO ana")
+        tables.define("GRANT SELECT (id, note) ON {0}_bills TO ana")
+        tables.alter("bills", "RENAME firm TO company", "RENAME note TO remark")
+        tables.alter("bills", "ADD note text")
+        with server.connect("ana") as ana:
+            equal(rows(ana, "SELECT id, remark FROM datasetrights_bills"), [(1, "plain")])
+            refused(ana, "SELECT note FROM datasetrights_bills", "42501")
+        with server.connect() as block:
+            block.execute("BEGIN; GRANT SELECT (unit) ON datasetrights_bills TO ana")
+            tables.alter("bills", "RENAME unit TO team")
+            refused(block, "COMMIT", "40001")
+
+    @checked
+    def stopping() -> None:
+        """with 'stop', a policy's name must not pass to another column, and a view keeps its own"""
+        source.execute("CREATE TABLE fixed AS SELECT 'ana' AS owner, 'bob' AS other")
+        name = load(server, "pg.fixed")
+        server.execute(f"CREATE POLICY own ON {name} USING (owner = 'ana'); CREATE VIEW owners AS TABLE {name}")
+        for rename in "owner TO spare", "other TO owner", "spare TO other":
+            source.execute(f"ALTER TABLE fixed RENAME {rename}")
+        refused(server, f"REFRESH DATASET {name}", "55000", '"owner" is another column')
+        equal(rows(server, f"SELECT owner FROM {name}"), [("ana",)])
+        server.execute(f"DROP POLICY own ON {name}")
+        server.execute(f"REFRESH DATASET {name}")
+        equal(rows(server, f"SELECT d.owner, v.owner FROM {name} d, owners v"), [("bob", "ana")])
+
+    @checked
+    def files() -> None:
+        """in files, a name that may have passed to a hidden column stops following, until that is accepted"""
+        lake = f"{FOLDER}/lake"
+        write(lake, {"t.parquet": pa.table({"id": [1], "note": ["plain"], "pin": ["secret"]})})
+        table = f"{catalog(server, type='parquet', uri=f'file://{lake}')}.t"
+        name = load(server, table, on_schema_change="follow", private=True)
+        server.execute(f"CREATE VIEW notes AS SELECT note FROM {name}; GRANT SELECT ON notes TO ana")
+        write(lake, {"t.parquet": pa.table({"id": [1], "note": ["either"]})})
+        refused(server, f"REFRESH DATASET {name}", "may be another column", "view notes")
+        server.execute(f"CREATE OR REPLACE DATASET {name} FROM {table}")
+        equal(rows(server, "TABLE notes"), [("either",)])
+        write(lake, {"t.parquet": pa.table({"id": [1], "note": ["plain"], "pin": ["secret"]})})
+        for listed in "'id', 'note', 'pin'", "'id', 'note'":
+            server.execute(f"ALTER DATASET {name} SET (columns = [{listed}])")
+        equal(rows(server, "TABLE notes"), [("plain",)])
+
+    @checked
+    def snapshots() -> None:
+        """a REPEATABLE READ block gets names and values of one version, or an error"""
+        for number, later in enumerate([{"cost": [3], "price": [10]}, {"price": [10], "margin": [7]}]):
+            lake = f"{FOLDER}/goods{number}"
+            write(lake, {"t.parquet": pa.table({"price": [10], "cost": [3]})})
+            table = f"{catalog(server, type='parquet', uri=f'file://{lake}', dialect='postgres')}.t"
+            name = load(server, table, on_schema_change="follow")
+            with server.connect() as block:
+                block.execute("BEGIN ISOLATION LEVEL REPEATABLE READ")
+                equal(rows(block, f"SELECT * FROM {name}"), [(10, 3)])
+                write(lake, {"t.parquet": pa.table(later)})
+                server.execute(f"REFRESH DATASET {name}")
+                equal(rows(block, f"SELECT price FROM {name}"), [(10,)])
+                refused(block, f"SELECT * FROM {name}", "40001")
+
+    @checked
+    def renamed_dataset() -> None:
+        """a view stays bound when its dataset gets another name, and works again over one that is created anew"""
+        tables = Tables("dataset", "moved")
+        server.execute("ALTER DATASET datasetmoved_staff RENAME TO people")
+        source.execute("ALTER TABLE datasetmoved_staff ADD unit int DEFAULT 20")
+        server.execute("REFRESH DATASET people")
+        equal(tables.answers(), tables.first)
+        server.execute("DROP DATASET people")
+        server.execute("CREATE DATASET people FROM pg.datasetmoved_staff")
+        server.execute("REFRESH DATASET people")
+        equal(tables.answers(), tables.first)
+
+
+@checked
+def upgrade() -> None:
+    """what 0.8.0 has stored is bound to the columns of the upgrade, and a view that was broken stays so"""
+    folder = f"{FOLDER}/upgraded"
+    shutil.unpack_archive(Path(__file__).parents[2] / "stored/dataset_views.tar.xz", folder)
+    old = Server(PROGRAM, folder)
+    sales = pa.table({"unit": ["retail", "online"], "amount": [1, 2]})
+    members = {"login": ["rita", "walt"], "area": ["retail", "online"]}
+    for added in {}, {"unit": ["retail", "online"]}, {"unit": ["retail", "online"], "level": [1, 2]}:
+        write(f"{folder}/lake", {"sales.parquet": sales, "members.parquet": pa.table(members | added)})
+        with old, old.connect("rita") as rita:
+            old.execute(f"ALTER CATALOG lake SET (uri = 'file://{folder}/lake')")
+            old.execute("REFRESH DATASET members")
+            equal((rows(rita, "TABLE my_sales"), rows(rita, "SELECT my_total()")), ([("retail", 1)], [(1,)]))
+            refused(old, "TABLE levels", "42703")
+
+
+done()
