@@ -256,7 +256,8 @@ with cloud.Seaweed(f"{folder}/weed") as weed:
             equal((len(rows(server, f"SHOW TABLES FROM {name}")), set(proxy.requests)), (2, {(secure.address, None)}))
 
     os.environ["HTTPS_PROXY"] = f"http://me:p%40ss@{(proxy := cloud.Tunnel(secure)).address}"
-    with Up(program, f"{folder}/up", "s3://lake/wh", "--with", f"endpoint={store.uri}", "--refresh", "1h") as server:
+    arguments = "--with", f"endpoint={store.uri}", "--with", "catalog=none", "--refresh", "1h"
+    with Up(program, f"{folder}/up", "s3://lake/wh", *arguments) as server:
         @checked
         def _():
             """leibrix up on an Iceberg warehouse in S3, with the keys of its environment"""
