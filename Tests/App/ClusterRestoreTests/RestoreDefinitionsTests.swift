@@ -53,14 +53,16 @@ struct RestoreDefinitionsTests {
 
     @Test func aRoleIsKnownByItsIDUnlessTheSourceIsUnrelated() {
         var (source, cluster) = (server(users: ["ana", "kim", "old", "left"]), server(users: ["ana", "kim", "old"]))
-        (source.users["kim"]?.id, cluster.users["kim"]?.id) = ("first", "second")
+        source.users["kim"]?.id = "first"
+        cluster.users["kim"]?.id = "second"
         func gone(isOwnArchive: Bool) -> [String] {
             let roles = RoleMapping(from: source, to: cluster, isOwnArchive: isOwnArchive)
             return ["admin", "public", "ana", "kim", "old", "left"].filter(roles.isGone)
         }
         #expect(gone(isOwnArchive: true) == ["kim", "left"])
         #expect(gone(isOwnArchive: false) == ["left"])
-        (source.users["ana"]?.id, cluster.users["ana"]?.id) = ("same", "same")
+        source.users["ana"]?.id = "same"
+        cluster.users["ana"]?.id = "same"
         #expect(gone(isOwnArchive: false) == ["kim", "left"])
     }
 }

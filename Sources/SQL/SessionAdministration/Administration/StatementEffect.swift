@@ -30,7 +30,10 @@ extension AdministrationStatement {
             context.server.mirrors.withLock { $0 }?.follows(catalog: name.name) == true ? .commits : .transactional
         case .alterDataset(_, let options):
             DatasetSpec.needsNewVersion(options.map(\.spec)) ? .commits : .transactional
-        case .refreshDataset, .rollup: .needsStoredDatasets
+        // A stored policy or grant can hold a new version back. With later statements, which may restrict a reader
+        // again, the rights must wait for the end of the message.
+        case .refreshDataset: context.transaction.hasLaterStatements ? .needsStoredDatasets : .commits
+        case .rollup: .needsStoredDatasets
         // Its users must be gone. With later statements it is refused, and commits nothing.
         case .dropTenant: context.transaction.hasLaterStatements ? .immediate : .commits
         case .dataset(let statement): try statement.effect(in: context)
