@@ -77,10 +77,14 @@ static string InCapitals(const Row &row) {
 	return result;
 }
 
+static ScalarFunction EnginesUpper(ClientContext &context) {
+	auto &entry = Catalog::GetEntry<ScalarFunctionCatalogEntry>(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, "upper");
+	return entry.functions.GetFunctionByOffset(0);
+}
+
 // The engine's own function answers for ranges, and for texts without a sharp s.
 static ScalarFunction Upper(ClientContext &context) {
-	auto &entry = Catalog::GetEntry<ScalarFunctionCatalogEntry>(context, SYSTEM_CATALOG, DEFAULT_SCHEMA, "upper");
-	auto general = entry.functions.GetFunctionByOffset(0).GetFunctionCallback();
+	auto general = EnginesUpper(context).GetFunctionCallback();
 	ScalarFunction upper("upper", {TEXT}, TEXT, [general](DataChunk &input, ExpressionState &state, Vector &result) {
 		for (Row row(input); row.row < input.size(); row.row++) {
 			if (!row.IsNull(0) && row.Text(0).find("ß") != std::string_view::npos) {
@@ -89,11 +93,15 @@ static ScalarFunction Upper(ClientContext &context) {
 		}
 		general(input, state, result);
 	});
-	upper.SetBindExpressionCallback([](FunctionBindExpressionInput &input) -> Bound {
-		auto &given = Uncast(input.children[0]);
-		return RangeKind::Of(given->return_type) ? EngineCall(input.context, "upper", Arguments(std::move(given)))
-		                                         : nullptr;
+	// Before the cast to a text, which would take a parameter's type from it.
+	upper.SetBindCallback([](ClientContext &context, ScalarFunction &function, vector<Bound> &arguments) {
+		return RangeKind::Of(arguments[0]->return_type)
+		           ? EnginesUpper(context).GetBindCallback()(context, function, arguments)
+		           : nullptr;
 	});
+	// A call on a text has nothing to keep, so the optimizer and stages may copy it.
+	upper.SetSerializeCallback([](Serializer &, const optional_ptr<FunctionData>, const ScalarFunction &) {});
+	upper.SetDeserializeCallback([](Deserializer &, ScalarFunction &) { return unique_ptr<FunctionData>(); });
 	return upper;
 }
 
