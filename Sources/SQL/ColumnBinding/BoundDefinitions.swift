@@ -33,7 +33,13 @@ package struct BoundDefinitions: Sendable {
 
     /// Why a view is invalid. One over a mirror was rewritten when it became so.
     package func failure(of view: ViewDefinition) -> String? {
-        ColumnBindings.failure(writtenIn: view.sql) ?? bindings(of: view).failure(of: view.title, relation)?.message
+        if let reason = ColumnBindings.failure(writtenIn: view.sql) { return reason }
+        let bindings: ColumnBindings = bindings(of: view)
+        let dropped: DatasetName? = bindings.relations.first {
+            relation($0) == nil && catalog.lookup(schema: $0.schema, name: $0.name) == nil
+        }
+        if let dropped { return "\(view.title) is invalid: its dataset \(dropped) has gone" }
+        return bindings.failure(of: view.title, relation)?.message
     }
 
     /// Empty for a body in PL/pgSQL, which is bound when it runs, as in PostgreSQL.

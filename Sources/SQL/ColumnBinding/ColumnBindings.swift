@@ -64,6 +64,7 @@ package struct ColumnBindings: Sendable, Hashable {
     }
 
     package var isEmpty: Bool { entries.isEmpty }
+    var relations: [DatasetName] { entries.map(\.relation) }
 
     /// Why the query is invalid; nil while all its columns are there. `owner` is such as `view "notes"`.
     package func failure(of owner: String, _ lookup: Lookup) -> LeibrixError? {

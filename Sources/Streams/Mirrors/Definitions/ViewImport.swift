@@ -193,7 +193,7 @@ final class ViewImport {
                 if let failure = earlier[path], isFree, failure.signature == current {
                     throw LeibrixError(.notSupported, failure.reason)
                 }
-                try create(view, described, query: query, reads: read.map(\.id), signature: current, replacing: old)
+                try create(view, described, query: query, reading: read, signature: current, replacing: old)
             }
             scope.views[path] = view.name
             caveats[path] =
@@ -266,9 +266,10 @@ final class ViewImport {
     }
 
     private func create(
-        _ view: WantedView, _ described: SourceView, query: String, reads: [TableID], signature: String,
-        replacing old: ImportedView?
+        _ view: WantedView, _ described: SourceView, query: String, reading read: [ImportScope.Relation],
+        signature: String, replacing old: ImportedView?
     ) throws(LeibrixError) {
+        let (reads, datasets): ([TableID], [DatasetRecord]) = (read.map(\.id), read.compactMap(\.dataset))
         if let old, old.showsMore(reading: reads, isInvoker: described.isInvoker) {
             try revokeGrants(above: old.definition.id)
         }
@@ -281,11 +282,24 @@ final class ViewImport {
         try replication.statements.wait { (server) async throws(LeibrixError) in
             try await server.createView(sql, named: view.name, replacing: old?.definition.id, as: view.owner) {
                 (made) throws(LeibrixError) in
+                try Self.requireUnchanged(datasets, among: server.datasets(of: sourceCatalog))
                 if let old { try local.requireReadersFit(made.columns, replacing: old.definition) }
                 return ImportedView(
                     made, view, reads: reads, catalog: sourceCatalog, signature: signature, replacing: old
                 ).stored
             }
+        }
+    }
+
+    /// The source's query was checked against these records, and the view is bound to whatever has their names now.
+    private static func requireUnchanged(_ checked: [DatasetRecord], among current: [LocalDataset]) throws(LeibrixError)
+    {
+        for record in checked
+        where !current.contains(where: { $0.record.id == record.id && $0.record.lineage.hasIDs(of: record.lineage) }) {
+            throw LeibrixError(
+                .serializationFailure,
+                "dataset \"\(record.spec.name)\" got other columns while its views were imported",
+                hint: "Run the import again.")
         }
     }
 
