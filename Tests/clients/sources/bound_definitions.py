@@ -166,7 +166,7 @@ with postgres("wal_level=logical") as (source, options), Server(PROGRAM, FOLDER)
         server.execute(f"CREATE POLICY own ON {name} USING (owner = 'ana'); CREATE VIEW owners AS TABLE {name}")
         for rename in "owner TO spare", "other TO owner", "spare TO other":
             source.execute(f"ALTER TABLE fixed RENAME {rename}")
-        refused(server, f"REFRESH DATASET {name}", "55000", '"owner" is another column')
+        refused(server, f"REFRESH DATASET {name}", "55000", '"owner"', "is another column", "policy own")
         equal(rows(server, f"SELECT owner FROM {name}"), [("ana",)])
         server.execute(f"DROP POLICY own ON {name}")
         server.execute(f"REFRESH DATASET {name}")
@@ -174,7 +174,7 @@ with postgres("wal_level=logical") as (source, options), Server(PROGRAM, FOLDER)
 
     @checked
     def files() -> None:
-        """in files, a name that may have passed to a hidden column stops following, until that is accepted"""
+        """in files, a name that may have passed to a hidden column stops following; one that returns is a new column"""
         lake = f"{FOLDER}/lake"
         write(lake, {"t.parquet": pa.table({"id": [1], "note": ["plain"], "pin": ["secret"]})})
         table = f"{catalog(server, type='parquet', uri=f'file://{lake}')}.t"
@@ -188,6 +188,12 @@ with postgres("wal_level=logical") as (source, options), Server(PROGRAM, FOLDER)
         for listed in "'id', 'note', 'pin'", "'id', 'note'":
             server.execute(f"ALTER DATASET {name} SET (columns = [{listed}])")
         equal(rows(server, "TABLE notes"), [("plain",)])
+        server.execute(f"ALTER DATASET {name} SET (columns = NULL, on_schema_change = 'follow')")
+        for table in {"id": [1]}, {"id": [1], "note": ["secret"]}:
+            write(lake, {"t.parquet": pa.table(table)})
+            server.execute(f"REFRESH DATASET {name}")
+            restart()
+            refused(server, "TABLE notes", "42703", "is invalid")
 
     @checked
     def snapshots() -> None:

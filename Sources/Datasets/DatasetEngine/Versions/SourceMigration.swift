@@ -148,7 +148,8 @@ struct SourceMigration {
         let named: [ColumnUse] = uses.filter { $0.kind != .view }
         try refuse(reassigned, "is another column now", named)
         try refuse(gone, "is gone", named.filter { $0.kind != .reader })
-        try refuse(returned, "is another column now", named)
+        // A definition names an absent column only if ALTER DATASET has just written it.
+        try refuse(returned, "is another column now", named.filter { $0.kind != .option })
         for doubt in doubtful {
             // A grant of both shows nothing new, and a view that has lost the other is invalid.
             let isGone: Bool = doubt.other.map(gone.contains) ?? false

@@ -172,7 +172,7 @@ extension DatasetRecord: ControlRecordCoding {
         ]
         var members = always.members ?? []
         if !fileNotes.isEmpty { members.append(JSON.Member("file_notes", .array(fileNotes.map(\.json)))) }
-        if !origins.ids.isEmpty { members.append(JSON.Member("origins", origins.json)) }
+        if origins != ColumnOrigins() { members.append(JSON.Member("origins", origins.json)) }
         if !sheets.byPath.isEmpty { members.append(JSON.Member("sheets", sheets.json)) }
         if let loadedOptions { members.append(JSON.Member("loaded_options", .string(loadedOptions))) }
         if !filterColumns.isEmpty { members.append(JSON.Member("filter_columns", .array(filterColumns.map(\.json)))) }
