@@ -271,7 +271,8 @@ def work(way: object) -> tuple[str, list[str], bool]:
 
 def changes() -> None:
     global current
-    rare, count = [restart, suspension, restore], sized(16, 500)
+    # In a cluster the tenant's views give it a home, which is never suspended.
+    rare, count = [restart, restore] if site.cluster else [restart, suspension, restore], sized(16, 500)
     kinds = rare * (1 + count // 100) + [alteration, policy_swap] * (count // 8)
     kinds += [migration] * (count - len(kinds))
     chance.shuffle(kinds)
