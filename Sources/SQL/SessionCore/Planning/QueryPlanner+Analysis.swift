@@ -8,6 +8,8 @@ internal import SQLSyntax
 
 extension QueryPlanner {
     /// Plans the statement in `range` with PostgreSQL's types written out.
+    /// If that fails, it is planned without the optional casts. Valid statements need this: a cast or a qualified
+    /// name can keep the engine from matching an expression with its GROUP BY key (grouped_keys.slt).
     package func analyzing<T>(
         _ parsed: ParsedQuery, _ range: Range<Int>? = nil, _ types: [DataType?], _ plan: (ParsedQuery) async throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
@@ -41,7 +43,9 @@ extension QueryPlanner {
                     return planned
                 }
             }
-            throw error
+            guard error.isOfMeaning, analysis.meanings.count > analysis.required.count || !analysis.wantedTypes.isEmpty else { throw error }
+            return try await plan(
+                ParsedQuery(parsed, text(analysis.meanings.filter { analysis.required.contains($0.key) }), analysis: Analysis(columns: analysis.columns)))
         }
     }
 
