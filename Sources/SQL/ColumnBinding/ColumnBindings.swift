@@ -45,7 +45,7 @@ package struct ColumnBindings: Sendable, Hashable {
     package init(upgrading sql: String, among relations: [RelationColumns], isInPath: (DatasetName) -> Bool) {
         let folded: String = ColumnDefinition.folded(sql)
         let named: [RelationColumns] = relations.filter {
-            !$0.firstColumns.isEmpty && folded.contains($0.relation.folded.name.replacing("\"", with: "\"\""))
+            !$0.firstColumns.isEmpty && folded.contains(sqlIdentifier($0.relation.folded.name).dropFirst().dropLast())
         }
         self.init(sql, to: named, isInPath: isInPath, columns: \.firstColumns)
     }

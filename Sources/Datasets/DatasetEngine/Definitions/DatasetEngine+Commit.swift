@@ -118,14 +118,16 @@ extension DatasetEngine {
         try await ddlPool.run { [self] () throws(LeibrixError) -> Int64 in
             var reserved: Int64 = 0
             try withNewID { (id) throws(LeibrixError) in
-                try store.commit([.put(Self.lastID(id, tenant: tenant))])
+                try store.commit([.put(.lastDatasetID(id, tenant: tenant))])
                 reserved = id
             }
             return reserved
         }
     }
+}
 
-    static func lastID(_ id: Int64, tenant: String) -> ControlRecord {
+extension ControlRecord {
+    static func lastDatasetID(_ id: Int64, tenant: String) -> ControlRecord {
         .setting(name: LastDatasetID.setting(tenant: ControlKey.part(tenant)), value: String(id))
     }
 }

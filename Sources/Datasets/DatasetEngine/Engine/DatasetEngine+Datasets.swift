@@ -93,7 +93,7 @@ extension DatasetEngine {
     /// `newID` comes from `withNewID`. Another version of a dataset keeps that one's id.
     func admit(_ spec: DatasetSpec, newID: Int64, versionOf id: Int64? = nil) throws(LeibrixError) {
         let records = ([spec] + spec.shards).map { DatasetRecord(spec: $0, createdMicros: id ?? newID) }
-        let lastID: ControlRecord = Self.lastID(newID, tenant: spec.tenant)
+        let lastID: ControlRecord = .lastDatasetID(newID, tenant: spec.tenant)
         let refused = state.withLock { state -> String? in
             if spec.isNamed, state.key(named: TenantName(spec.tenant, spec.name)) != nil { return spec.name }
             if let taken = records.first(where: { state.datasets[$0.spec.key] != nil || state.catalogs[spec.catalog] == nil }) { return taken.spec.name }

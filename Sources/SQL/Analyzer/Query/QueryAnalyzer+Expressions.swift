@@ -2,6 +2,11 @@ internal import Catalog
 internal import SQLSyntax
 
 extension QueryAnalyzer {
+    private mutating func refuseIfHiddenByTwin(relation: String, _ scope: Scope) {
+        guard scope.hidesByTwin(relation: relation) else { return }
+        refuse("a subquery's relation differs from \"\(relation)\" only in case", hint: "Give it another alias.")
+    }
+
     mutating func expression(_ expression: ExpressionSyntax, _ scope: Scope) -> Typed {
         switch expression.kind {
         case .null: return Typed(.null(expression.position))
@@ -34,10 +39,7 @@ extension QueryAnalyzer {
                 return Typed(nil, .own(names[0]))
             }
             if let name = names.last, scope.hasTwin(of: name) { separateTwin(names, at: expression.position, scope) }
-            if names.count == 2, scope.hidesByTwin(relation: names[0]) {
-                refuse(
-                    "a subquery's relation differs from \"\(names[0])\" only in case", hint: "Give it another alias.")
-            }
+            if names.count == 2 { refuseIfHiddenByTwin(relation: names[0], scope) }
             let found = scope.column(names)
             if found == nil { noteElementField(names, at: expression.position, scope) }
             if let cast = found?.cast, expression.position >= 0 { analysis.meanings[expression.position] = .cast(cast) }

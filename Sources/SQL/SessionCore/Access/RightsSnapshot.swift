@@ -27,34 +27,45 @@ final class RightsSnapshot: Sendable {
     }
 }
 
-extension SQLSession {
+/// One session's snapshot. Only the session renews it, between its statements.
+final class SessionRights: @unchecked Sendable {
     private static let gatePollMS: Int = 1
 
+    let gate: CommitGate
+    private let server: SQLServer
+    /// The engine's threads read it too. It counts only with a `version`.
+    private let kept: Lock<RightsSnapshot?> = Lock(nil)
+    private var version: RightsSnapshot.Version?
+
+    init(_ server: SQLServer, tenant: String) { (self.server, gate) = (server, server.principals.gate(of: tenant)) }
+
     /// nil for an administrator, who needs no rights.
-    var rights: RightsSnapshot? { rightsVersion == nil || user.isAdministrator ? nil : keptRights.withLock { $0 } }
+    func snapshot(for user: UserRecord) -> RightsSnapshot? {
+        version == nil || user.isAdministrator ? nil : kept.withLock { $0 }
+    }
 
     /// Takes the snapshot for a statement. False while a commit with several parts is being published.
-    func renewRights() -> Bool {
+    func renew(for session: SQLSession) -> Bool {
         // A commit may wait for sinks, so they must not wait for it.
-        guard !user.isAdministrator, !isOfSink else {
-            if rightsVersion != nil { rightsVersion = nil }
+        guard !session.user.isAdministrator, !session.isOfSink else {
+            if version != nil { version = nil }
             return true
         }
         guard let mark = gate.mark else { return false }
-        let version = RightsSnapshot.Version(
+        let newest = RightsSnapshot.Version(
             datasets: server.datasets?.directoryVersion ?? 0, principals: server.principals.version, gate: mark)
-        guard version != rightsVersion else { return true }
-        let snapshot = RightsSnapshot(server, at: version)
+        guard newest != version else { return true }
+        let snapshot = RightsSnapshot(server, at: newest)
         guard gate.isUnchanged(since: mark) else { return false }
-        _ = keptRights.withLock { exchange(&$0, with: snapshot) }
-        rightsVersion = version
+        _ = kept.withLock { exchange(&$0, with: snapshot) }
+        version = newest
         return true
     }
 
-    func awaitRights() async throws(LeibrixError) {
-        guard !renewRights() else { return }
-        try await tracked { (control) async throws(LeibrixError) in
-            while !renewRights() {
+    func awaitRenewal(for session: SQLSession) async throws(LeibrixError) {
+        guard !renew(for: session) else { return }
+        try await session.tracked { (control) async throws(LeibrixError) in
+            while !renew(for: session) {
                 try control.check()
                 await withCheckedContinuation { (waiting: CheckedContinuation<Void, Never>) in
                     _ = server.deadlines.arm(milliseconds: Self.gatePollMS) { waiting.resume() }
@@ -64,8 +75,8 @@ extension SQLSession {
     }
 
     /// Of the datasets and of the users, as the statement sees them.
-    var definitionVersions: (datasets: UInt64, principals: UInt64) {
-        if let rightsVersion, !user.isAdministrator { return (rightsVersion.datasets, rightsVersion.principals) }
+    func definitionVersions(for user: UserRecord) -> (datasets: UInt64, principals: UInt64) {
+        if let version, !user.isAdministrator { return (version.datasets, version.principals) }
         return (server.datasets?.directoryVersion ?? 0, server.principals.version)
     }
 
@@ -87,9 +98,11 @@ extension SQLSession {
 }
 
 extension StatementContext {
+    var rightsSnapshot: RightsSnapshot? { session.rights.snapshot(for: user) }
+
     /// The datasets whose grants and policies apply to the running statement.
     package var rightsDirectory: DatasetDirectory {
-        guard work.datasetChangeCount == 0, let rights = session.rights else { return datasetDirectory }
+        guard work.datasetChangeCount == 0, let rights = rightsSnapshot else { return datasetDirectory }
         return rights.directory
     }
 }

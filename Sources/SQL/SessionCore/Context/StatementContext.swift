@@ -27,7 +27,7 @@ package struct StatementContext: Sendable {
     package var privileges: Privileges { Privileges(self) }
     package var planner: QueryPlanner { QueryPlanner(self) }
     package var users: SessionUsers {
-        SessionUsers(server: server, work: work, token: session.token, memberships: session.rights?.memberships)
+        SessionUsers(server: server, work: work, token: session.token, memberships: rightsSnapshot?.memberships)
     }
 
     // MARK: What it may read

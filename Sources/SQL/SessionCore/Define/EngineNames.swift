@@ -15,7 +15,7 @@ package struct EngineNames: StatementWork {
     /// The functions of a name take the place of those before.
     package func announce(function name: String, _ control: StatementControl) async throws(LeibrixError) {
         let macros = FunctionMacros(name, context.boundDefinitions.functions(named: name))
-        try await draft(context.server.ownFunctions.withLock { macros.statements(replacing: &$0) }, control)
+        try await draft(context.server.macros.names.withLock { macros.statements(replacing: &$0) }, control)
     }
 
     package func announce(_ type: TypeDefinition, _ control: StatementControl) async throws(LeibrixError) {

@@ -6,15 +6,6 @@ internal import Columnar
 internal import SQLSyntax
 internal import TableEngine
 
-/// What starts a cursor's query again.
-package struct CursorOrigin {
-    let plan: EnginePlan
-    let parameters: [Value]
-    let user: UserRecord
-    let isScroll: Bool?
-    let view: TableTransaction.KeptView?
-}
-
 extension SQLSession {
     /// The value of `current_user`.
     var currentUserName: String { nesting.cursorReader ?? user.name }

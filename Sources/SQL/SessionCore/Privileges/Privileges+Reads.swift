@@ -16,15 +16,15 @@ extension Privileges {
 
     /// SELECT on all that a query names, itself or in the functions that it calls. `exempt` are relations that the server has put into it.
     package func requireReadable(_ plan: EnginePlan, except exempt: [TableID] = []) throws(LeibrixError) {
-        let (rights, named) = (context.session.rights, plan.description.named)
+        let (rights, named) = (context.rightsSnapshot, plan.description.named)
         do throws(LeibrixError) {
             try requireUsage(ofRoutinesIn: plan.parsed.text)
             if !context.user.isAdministrator { try requireReadable(named, exempt) }
         } catch {
-            try context.session.requireCurrent(rights, for: named)
+            try context.session.rights.requireCurrent(rights, for: named)
             throw error
         }
-        try context.session.requireCurrent(rights, for: named)
+        try context.session.rights.requireCurrent(rights, for: named)
     }
 
     /// For the moment when a plan is run: another session may have replaced a function since the query was described.
@@ -32,8 +32,8 @@ extension Privileges {
         @Sendable (ReferencedObjects) throws(LeibrixError) -> Void
     )? {
         guard !context.user.isAdministrator else { return nil }
-        return { [rights = context.session.rights] (names) throws(LeibrixError) in
-            try context.session.requireCurrent(rights, for: names)
+        return { [rights = context.rightsSnapshot] (names) throws(LeibrixError) in
+            try context.session.rights.requireCurrent(rights, for: names)
             try requireKnown(names)
             if !plan.description.named.covers(names) { try requireReadable(names, exempt) }
         }

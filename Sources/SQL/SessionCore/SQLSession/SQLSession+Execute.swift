@@ -46,9 +46,9 @@ extension SQLSession {
     func attempt(_ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) -> Step<SQLExecution> {
         ProcessActivity.note()
         try requireValues(statement, parameters)
-        guard renewRights() else {
+        guard rights.renew(for: self) else {
             return .goesOn { [self] () async throws(LeibrixError) in
-                try await awaitRights()
+                try await rights.awaitRenewal(for: self)
                 return try await attempt(statement, parameters).finished()
             }
         }

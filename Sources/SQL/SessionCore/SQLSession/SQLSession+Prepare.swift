@@ -12,7 +12,7 @@ extension SQLSession {
         _ statement: StatementText, parameterTypes: [DataType?]
     ) async throws(LeibrixError) -> PreparedStatement {
         status.withLock { $0.isBusy = true }
-        if !renewRights() { try await awaitRights() }
+        if !rights.renew(for: self) { try await rights.awaitRenewal(for: self) }
         if let replica { return try await replica.prepare(statement, parameterTypes, in: self) }
         do throws(LeibrixError) { return try await prepareHere(statement, parameterTypes) } catch {
             if nesting.depth == 0 { server.queries.noteRefusal(of: statement.sql, error, identity, server.clock) }

@@ -14,6 +14,17 @@ extension SQLSession {
     public func acceptedTypes(_ suggested: [DataType?], for statement: PreparedStatement) async throws(LeibrixError)
         -> [DataType?]
     {
+        try await SuggestedTypes(context: context).accepted(suggested, for: statement)
+    }
+}
+
+private struct SuggestedTypes: StatementWork {
+    let context: StatementContext
+
+    private var server: SQLServer { context.server }
+
+    func accepted(_ suggested: [DataType?], for statement: PreparedStatement) async throws(LeibrixError) -> [DataType?]
+    {
         guard statement.parameterTypes.count == suggested.count else { return [] }
         let candidates: [Int] = suggested.indices.filter { place in
             guard let type = suggested[place] else { return false }
@@ -34,7 +45,8 @@ extension SQLSession {
             for place in group { trial[place] = suggested[place] }
             do throws(LeibrixError) {
                 // A type that is only declared, and does not fit, would fail no earlier than the execution.
-                _ = try await prepare(StatementText(sql: parsed.text.casting(to: trial)), parameterTypes: trial)
+                _ = try await context.session.prepare(
+                    StatementText(sql: parsed.text.casting(to: trial)), parameterTypes: trial)
                 accepted = trial
             } catch {
                 guard ["22", "42", "0A"].contains(where: error.sqlState.hasPrefix) else { throw error }
@@ -60,7 +72,7 @@ extension SQLSession {
         if syntax == nil, let rewritten = try? parsed.text.rewritten(range, database: server.configuration.database) {
             let sql: String = rewritten.assemble(session: { _ in "NULL" }, parameter: { number, _ in "$\(number)" }).sql
             let profile = context.profile
-            let tree: JSON? = try await tracked { (control) async throws(LeibrixError) in
+            let tree: JSON? = try await context.session.tracked { (control) async throws(LeibrixError) in
                 try await server.engine.withExecutor(profile, scanToken: 0, control) {
                     (executor) throws(LeibrixError) in executor.connection.syntaxTree(of: sql)
                 }

@@ -37,8 +37,8 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     package let identity: SessionIdentity
     let tracer: StatementTracer?
     package let work = TransactionWork()
-    /// nextval's last answers, for currval and lastval. Written on the engine's thread while the session waits for it.
-    var sequenceValues: [TableID: Int64] = [:]
+    /// Written on the engine's thread while the session waits for it.
+    var sequences = SequenceValues()
     /// Advisory locks, written as those are.
     var advisory = AdvisoryState()
     /// Functions that the running query calls.
@@ -48,7 +48,6 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     /// The channels it hears, and what its client has not taken yet.
     var listensTo: Set<Bytewise> = []
     let inbox = NotificationInbox()
-    var lastSequence: TableID?
     var statements = NamedStatements()
     package var cursors: [String: Cursor] = [:]
     /// The executor that ran the last statement: its plans are likely wanted again.
@@ -64,10 +63,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     /// Set if it answers for a session at another worker.
     let replica: ReplicaSession?
     package let status = Lock(Status())
-    let gate: CommitGate
-    /// The engine's threads read it too. It counts only with a `rightsVersion`.
-    let keptRights: Lock<RightsSnapshot?> = Lock(nil)
-    var rightsVersion: RightsSnapshot.Version?
+    let rights: SessionRights
 
     package struct Status: Sendable {
         package var state = "idle"
@@ -96,7 +92,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         replica = try ReplicaSession(&opening, server, user)
         self.server = server
         (login, self.user) = (user, user)
-        gate = server.principals.gate(of: user.tenant)
+        rights = SessionRights(server, tenant: user.tenant)
         cancelKey = key
         peer = opening.peer
         door = opening.door
@@ -364,7 +360,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     private var accessVersion: UInt64 {
         guard !user.isAdministrator else { return server.principals.version }
         let definitions: UInt64 = server.tables?.catalogVersion ?? 0
-        let versions: (datasets: UInt64, principals: UInt64) = definitionVersions
+        let versions: (datasets: UInt64, principals: UInt64) = rights.definitionVersions(for: user)
         return versions.datasets &+ versions.principals &+ definitions
     }
 

@@ -61,7 +61,7 @@ extension SQLServer {
         }
         for name in Set(changed.map(\.name)) {
             let macros = FunctionMacros(name, boundDefinitions(new).functions(named: name))
-            for statement in ownFunctions.withLock({ macros.statements(replacing: &$0) }) {
+            for statement in self.macros.names.withLock({ macros.statements(replacing: &$0) }) {
                 try connection.makeDialectMacro(statement)
             }
         }

@@ -3,11 +3,11 @@ internal import Base
 package import Catalog
 package import ColumnBinding
 internal import DuckDBKit
-internal import Platform
+package import Platform
 internal import Synchronization
 internal import TableEngine
 
-final class BoundFunctionState: Sendable {
+package final class MacroState: Sendable {
     fileprivate struct Basis {
         var catalogVersion: UInt64?
         var datasets: [RelationColumns] = []
@@ -20,7 +20,20 @@ final class BoundFunctionState: Sendable {
     fileprivate let version = Atomic<UInt64>(.max)
     fileprivate let basis = Lock<Basis>(Basis())
 
-    init(_ database: Database) { self.database = database }
+    /// Names, in lower case, that CREATE FUNCTION has made known to the engine, of functions that are gone, too.
+    package let names: Lock<Set<String>>
+
+    /// Makes the macros of the stored functions.
+    init(_ functions: [FunctionDefinition], _ database: Database, _ connection: Connection) throws(LeibrixError) {
+        var names: Set<String> = []
+        for (name, overloads) in Dictionary(grouping: functions, by: { $0.name.lowercased() }) {
+            for macro in FunctionMacros(name, overloads).statements(replacing: &names) {
+                try connection.makeDialectMacro(macro)
+            }
+        }
+        self.database = database
+        self.names = Lock(names)
+    }
 }
 
 extension SQLServer {
@@ -34,8 +47,8 @@ extension SQLServer {
         guard let tables else { return }
         let catalogVersion: UInt64 = tables.catalogVersion
         let version: UInt64 = (datasets?.directoryVersion ?? 0) &+ catalogVersion
-        guard boundFunctions.version.load(ordering: .acquiring) != version else { return }
-        try boundFunctions.basis.withLock { (basis) throws(LeibrixError) in
+        guard macros.version.load(ordering: .acquiring) != version else { return }
+        try macros.basis.withLock { (basis) throws(LeibrixError) in
             let catalog: TableCatalog = tables.catalog
             let inlined: [FunctionDefinition] = catalog.functions.filter { !$0.runsStatements }
             let directory: DatasetDirectory = inlined.isEmpty ? .empty : datasets?.directory ?? .empty
@@ -47,11 +60,11 @@ extension SQLServer {
                     let current: FunctionDefinition = bound.current(function)
                     if current.macro != function.macro { macros[function.id] = current.macro }
                     guard macros[function.id] != earlier[function.id] else { continue }
-                    try boundFunctions.database.connect().makeDialectMacro(current.bodyMacro)
+                    try self.macros.database.connect().makeDialectMacro(current.bodyMacro)
                 }
-                basis = BoundFunctionState.Basis(catalogVersion: catalogVersion, datasets: columns, macros: macros)
+                basis = MacroState.Basis(catalogVersion: catalogVersion, datasets: columns, macros: macros)
             }
-            boundFunctions.version.store(version, ordering: .releasing)
+            self.macros.version.store(version, ordering: .releasing)
         }
     }
 }

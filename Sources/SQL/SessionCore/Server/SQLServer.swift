@@ -46,8 +46,7 @@ public final class SQLServer: Sendable {
     package let defaults: SettingsDefaults
     package let facts: EngineFacts
     var volatileNames: Set<String> { facts.volatileNames }
-    /// Names, in lower case, that CREATE FUNCTION has made known to the engine, of functions that are gone, too.
-    package let ownFunctions: Lock<Set<String>>
+    package let macros: MacroState
     let counters: ServerCounters
     package let registry: SessionRegistry
     let startedMicros: Int64
@@ -63,7 +62,6 @@ public final class SQLServer: Sendable {
     private let measured: Measured
     private let isShutDown = Atomic<Bool>(false)
     private let transactions = Atomic<UInt64>(1_000)
-    let boundFunctions: BoundFunctionState
 
     /// The public initializer, in the target Session, names the families.
     package init(
@@ -106,12 +104,8 @@ public final class SQLServer: Sendable {
         let connection = try database.connect()
         try connection.installFacts()
         if let catalog = tables?.catalog { for type in catalog.types { try catalog.withInherited(type).announce(to: connection) } }
-        var names: Set<String> = []
-        for (name, functions) in Dictionary(grouping: tables?.catalog.functions ?? [], by: { $0.name.lowercased() }) {
-            for macro in FunctionMacros(name, functions).statements(replacing: &names) { try connection.makeDialectMacro(macro) }
-        }
-        ownFunctions = Lock(names)
-        boundFunctions = BoundFunctionState(database)
+        macros = try MacroState(tables?.catalog.functions ?? [], database, connection)
+        let names: Set<String> = macros.names.withLock { $0 }
         facts = try EngineFacts(database, watching: Privileges.readersByText + Privileges.ofAdministrators, own: names)
         defaults = SettingsDefaults(configuration, zones: facts.zones)
         results = ResultCache(

@@ -31,22 +31,23 @@ final class SequenceCalls: Sendable {
         // By its number only an identity column asks, for which the table's INSERT is enough.
         if case .string = values[1] { try session.context.privileges.require(oneOf: [.usage, .update], on: sequence) }
         let value = try session.tableTransaction().nextValue(sequence.id)
-        session.sequenceValues[sequence.id] = value
-        session.lastSequence = sequence.id
+        session.sequences.values[sequence.id] = value
+        session.sequences.last = sequence.id
         return .integer(value)
     }
 
     func current(_ values: [Value]) throws(LeibrixError) -> Value {
         guard let (session, sequence) = try resolve(values) else { return .null }
         try session.context.privileges.require(oneOf: [.usage, .select], on: sequence)
-        if let value = session.sequenceValues[sequence.id] { return .integer(value) }
+        if let value = session.sequences.values[sequence.id] { return .integer(value) }
         throw LeibrixError(
             .notReady, "currval of sequence \"\(sequence.name)\" is not yet defined in this session", hint: "Call nextval first.")
     }
 
     func last(_ values: [Value]) throws(LeibrixError) -> Value {
-        guard case .integer(let number) = values[0], let session = find(Int32(truncatingIfNeeded: number)), let id = session.lastSequence,
-            let value = session.sequenceValues[id]
+        guard case .integer(let number) = values[0], let session = find(Int32(truncatingIfNeeded: number)),
+            let id = session.sequences.last,
+            let value = session.sequences.values[id]
         else { throw LeibrixError(.notReady, "lastval is not yet defined in this session", hint: "Call nextval first.") }
         return .integer(value)
     }
@@ -57,7 +58,7 @@ final class SequenceCalls: Sendable {
         try session.context.privileges.require(oneOf: [.update], on: sequence)
         let isCalled = values.count < 4 || values[3] == .boolean(true)
         try session.tableTransaction().setValue(sequence.id, value, isCalled: isCalled)
-        if isCalled { session.sequenceValues[sequence.id] = value }
+        if isCalled { session.sequences.values[sequence.id] = value }
         return .integer(value)
     }
 }
@@ -71,4 +72,10 @@ extension SQLSession {
         error.position = nil
         throw error
     }
+}
+
+/// The last results of nextval in one session, for currval and lastval.
+struct SequenceValues {
+    var values: [TableID: Int64] = [:]
+    var last: TableID?
 }

@@ -26,8 +26,8 @@ struct DefinitionCommit: StatementWork {
             try await context.users.reserveNewRoles()
         }
         let hasParts: Bool = hasTables || !work.userChanges.isEmpty && work.datasetChangeCount > 0
-        if hasParts { context.session.gate.close() }
-        defer { if hasParts { context.session.gate.open() } }
+        if hasParts { context.session.rights.gate.close() }
+        defer { if hasParts { context.session.rights.gate.open() } }
         if passesDatasetNameToTable {
             // The engine has one relation of each name, so the dataset must be gone first.
             try await commitControlStore()

@@ -412,11 +412,18 @@ static void AddVoids(Functions &functions) {
 	functions.Macro("pg_sleep_for(i) AS pg_sleep(epoch(i::INTERVAL))");
 }
 
+static void AddPadding(Functions &functions) {
+	// The analyzer restores the blanks of a char(n) with it.
+	functions.Add(Each("lbx_padded", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, false); }));
+	functions.Add(Each("lpad", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, true); }));
+	functions.Add(Each("lpad", {TEXT, INT8, TEXT}, TEXT, [](const Row &row) { return Padded(row, true); }));
+	functions.Add(Each("rpad", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, false); }));
+	functions.Add(Each("rpad", {TEXT, INT8, TEXT}, TEXT, [](const Row &row) { return Padded(row, false); }));
+}
+
 void AddText(ClientContext &context, Functions &functions) {
 	CountByWords(context);
 	functions.Add(Upper(context));
-	// The analyzer restores the blanks of a char(n) with it.
-	functions.Add(Each("lbx_padded", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, false); }));
 	functions.Add(Each("initcap", {TEXT}, TEXT, Capitalised));
 	functions.Add(Each("to_hex", {INT4}, TEXT, [](const Row &row) { return Hexadecimal(static_cast<uint32_t>(row.Get<int32_t>(0))); }));
 	functions.Add(Each("to_hex", {INT8}, TEXT, [](const Row &row) { return Hexadecimal(row.Get<int64_t>(0)); }));
@@ -437,10 +444,7 @@ void AddText(ClientContext &context, Functions &functions) {
 	auto field = Each("split_part", {TEXT, TEXT, INT8}, TEXT, Field);
 	field.SetBindExpressionCallback(BindCaselessField);
 	functions.Add(field);
-	functions.Add(Each("lpad", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, true); }));
-	functions.Add(Each("lpad", {TEXT, INT8, TEXT}, TEXT, [](const Row &row) { return Padded(row, true); }));
-	functions.Add(Each("rpad", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, false); }));
-	functions.Add(Each("rpad", {TEXT, INT8, TEXT}, TEXT, [](const Row &row) { return Padded(row, false); }));
+	AddPadding(functions);
 	auto quote = Each("quote_literal", {LogicalType::ANY}, TEXT, [](const Row &row) { return Literal(row.Text(0)); });
 	quote.SetBindCallback(BindWritten<false>);
 	functions.Add(quote);

@@ -63,7 +63,8 @@ final class TablePolicies: Sendable {
     }
 
     private static func versions(_ context: StatementContext) -> [UInt64] {
-        let versions: (datasets: UInt64, principals: UInt64) = context.session.definitionVersions
+        let versions: (datasets: UInt64, principals: UInt64) = context.session.rights.definitionVersions(
+            for: context.user)
         return [context.tableCatalog.version, versions.datasets, versions.principals]
     }
 

@@ -160,7 +160,7 @@ struct FunctionHandler: StatementWork {
         if context.tableCatalog.functions(named: new.name, in: [new.schema]).contains(where: \.isNamesake) || alike(new).contains(where: { !$0.isNamesake }) {
             return true
         }
-        guard !context.server.ownFunctions.withLock({ $0.contains(new.name.lowercased()) }) else { return false }
+        guard !context.server.macros.names.withLock({ $0.contains(new.name.lowercased()) }) else { return false }
         let isTaken = try await context.server.engine.withExecutor(context.profile, control) { (executor) throws(LeibrixError) in
             try !executor.connection.rows("SELECT 1 FROM duckdb_functions() WHERE lower(function_name) = lower($1) LIMIT 1", [.string(new.name)]).isEmpty
         }

@@ -2,36 +2,36 @@
 // They go into the text of the query that reads them, as sub-selects, since the engine knows no session.
 internal import Base
 internal import Catalog
-internal import Columnar
+package import Columnar
 internal import SQLSyntax
 
-struct StatementNote: Sendable {
-    let text: String
-    let micros: Int64
-    let parameterTypes: [DataType]
-    let isSQL: Bool
+package struct StatementNote: Sendable {
+    package let text: String
+    package let micros: Int64
+    package let parameterTypes: [DataType]
+    package let isSQL: Bool
 
-    init(_ statement: PreparedStatement, _ micros: Int64, isSQL: Bool, text: String? = nil) {
+    package init(_ statement: PreparedStatement, _ micros: Int64, isSQL: Bool, text: String? = nil) {
         self.text = text ?? statement.text.sql
         self.micros = micros
         parameterTypes = statement.parameterTypes
         self.isSQL = isSQL
     }
 
-    struct Cursor: Sendable {
+    package struct Cursor: Sendable {
         let text: String
         let micros: Int64
         let isHold: Bool
         let isScroll: Bool
 
-        init(_ portal: StatementNote) {
+        package init(_ portal: StatementNote) {
             text = portal.text
             micros = portal.micros
             isHold = false
             isScroll = false
         }
 
-        init(_ cursor: SessionCore.Cursor) {
+        package init(_ cursor: SessionBasics.Cursor) {
             text = cursor.text
             micros = cursor.createdMicros
             isHold = cursor.isHold
@@ -39,7 +39,7 @@ struct StatementNote: Sendable {
         }
     }
 
-    static func relation(_ notes: [String: StatementNote]) -> String {
+    package static func relation(_ notes: [String: StatementNote]) -> String {
         relation(
             ["name", "statement", "prepare_time", "parameter_types", "from_sql", "generic_plans", "custom_plans"],
             none: "NULL::VARCHAR, NULL::VARCHAR, NULL::TIMESTAMPTZ, NULL::VARCHAR[], NULL::BOOLEAN, NULL::BIGINT, NULL::BIGINT",
@@ -50,7 +50,7 @@ struct StatementNote: Sendable {
             })
     }
 
-    static func relation(_ cursors: [String: Cursor]) -> String {
+    package static func relation(_ cursors: [String: Cursor]) -> String {
         relation(
             ["name", "statement", "is_holdable", "is_binary", "is_scrollable", "creation_time"],
             none: "NULL::VARCHAR, NULL::VARCHAR, NULL::BOOLEAN, NULL::BOOLEAN, NULL::BOOLEAN, NULL::TIMESTAMPTZ",

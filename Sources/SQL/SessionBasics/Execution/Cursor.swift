@@ -1,6 +1,7 @@
 package import Base
-internal import Columnar
-internal import SQLSyntax
+package import Catalog
+package import Columnar
+package import SQLSyntax
 package import TableEngine
 
 /// A cursor made by DECLARE. Its rows are pulled from the engine as they are fetched, except a SCROLL cursor's, which
@@ -9,17 +10,17 @@ package import TableEngine
 package final class Cursor {
     package let name: String
     /// The DECLARE.
-    let text: String
-    let createdMicros: Int64
-    let columns: [ResultColumn]
+    package let text: String
+    package let createdMicros: Int64
+    package let columns: [ResultColumn]
     package let isHold: Bool
     /// Whether the transaction that declared it has committed. Later rollbacks then leave it open.
-    var isCommitted: Bool = false
+    package var isCommitted: Bool = false
     /// The row that was last updated through it, and so has another id by now.
-    var updatedRow: RowID?
+    package var updatedRow: RowID?
     /// Whether it can still be moved back.
-    private(set) var isScroll: Bool
-    let execution: SQLExecution
+    package private(set) var isScroll: Bool
+    package let execution: SQLExecution
     /// Of the first relation that FOR UPDATE locks, a row id a row.
     package var lockedRows: [RowID]?
     /// Until it is first read, if its rows depend on the user.
@@ -48,7 +49,9 @@ package final class Cursor {
     }
 
     /// What WHERE CURRENT OF names; nil before the first row and behind the last.
-    func currentRow(of rows: [RowID]) -> RowID? { position >= 1 && position <= rows.count ? rows[position - 1] : nil }
+    package func currentRow(of rows: [RowID]) -> RowID? {
+        position >= 1 && position <= rows.count ? rows[position - 1] : nil
+    }
 
     package func takeAll(bytesMax: Int) async throws(LeibrixError) {
         try await execution.materialize(bytesMax: bytesMax)
@@ -59,7 +62,7 @@ package final class Cursor {
         hasAll = true
     }
 
-    func fetch(_ direction: CursorDirection, bytesMax: Int) async throws(LeibrixError) -> [Batch] {
+    package func fetch(_ direction: CursorDirection, bytesMax: Int) async throws(LeibrixError) -> [Batch] {
         if hasAll { return scroll(direction) }
         switch direction {
         case .forward(let count) where count ?? 1 > 0: return try await forward(count)
@@ -156,5 +159,20 @@ package final class Cursor {
             start += batch.rowCount
         }
         return result
+    }
+}
+
+/// What starts a cursor's query again.
+package struct CursorOrigin {
+    package let plan: EnginePlan
+    package let parameters: [Value]
+    package let user: UserRecord
+    package let isScroll: Bool?
+    package let view: TableTransaction.KeptView?
+
+    package init(
+        plan: EnginePlan, parameters: [Value], user: UserRecord, isScroll: Bool?, view: TableTransaction.KeptView?
+    ) {
+        (self.plan, self.parameters, self.user, self.isScroll, self.view) = (plan, parameters, user, isScroll, view)
     }
 }
