@@ -57,8 +57,13 @@ package struct DatabaseCollations: Sendable, Equatable {
                 // One that the source has begun to use since the import is not known here, so a policy fails under it.
                 let unknown: String = CollationName.unverified + CollationName.nondeterministic + CollationName.bytes
                 let collation: String = byOID[oid] ?? unknown
+                if collation.contains(CollationName.nondeterministic) {
+                    local.specialColumns.insert(column.name)
+                } else if standsIn, relations[origin.name] != nil {
+                    // Its import repeats itself, while a mirror sees a new collation only with the next changed row.
+                    continue
+                }
                 own[column.name] = oid == SourceCollations.defaultOID ? nil : collation
-                if collation.contains(CollationName.nondeterministic) { local.specialColumns.insert(column.name) }
             }
             local.relations[name] = own
         }
