@@ -50,11 +50,12 @@ struct RestoredRights {
             let folder: String = DataLayout.folder(of: tenant, database: database, staged.directory)
             var catalog = TableCatalog()
             if staged.isCopy, Files.exists(folder + "/tables") {
+                var earlier: [RoleRight] = []
                 try TableEngine.editDefinitions(in: folder) { [roles] stored in
-                    catalog = stored
-                    return stored.removingRoles(where: roles.isGone)
+                    (earlier, catalog) = (stored.rights, stored.removingRoles(where: roles.isGone))
+                    return catalog
                 }
-                note(catalog.rights, in: place)
+                note(earlier, in: place, isKept: Set(catalog.rights).contains)
             }
             guard database == nil else { continue }
             let streams: [String] = mapStreams(of: tenant, in: &staged, place)
@@ -79,9 +80,8 @@ struct RestoredRights {
             else { continue }
             if json["kind"]?.string != "SINK" { names.append(name) }
             let grants: [PrivilegeGrant] = (json["privileges"]?.array ?? []).compactMap { PrivilegeGrant(coded: $0) }
-            note(
-                RoleRight.all(on: "\(json["kind"]?.string?.lowercased() ?? "") \(name)", owner: owner, grants),
-                in: place)
+            let object: String = "\(json["kind"]?.string?.lowercased() ?? "") \(name)"
+            note(RoleRight.all(on: object, owner: owner, grants), in: place) { [roles] in !roles.isGone($0.role) }
             let newOwner: String = roles.isGone(owner) && !owner.contains("\t") ? "dropped\t\(owner)" : owner
             let kept: [PrivilegeGrant] = grants.removingRoles(where: roles.isGone, grantor: newOwner)
             guard newOwner != owner || kept != grants else { continue }
@@ -94,11 +94,11 @@ struct RestoredRights {
         return names
     }
 
-    private mutating func note(_ rights: [RoleRight], in place: String) {
+    private mutating func note(_ rights: [RoleRight], in place: String, isKept: (RoleRight) -> Bool) {
         for right in rights where right.role != UserRecord.adminName {
             let role: String = right.role == PrivilegeGrant.everybody ? "PUBLIC" : right.role
             let line: String = "  \(role): \(right.description) (\(place))"
-            if roles.isGone(right.role) { unplaced.append(line) } else { placed.append(line) }
+            if isKept(right) { placed.append(line) } else { unplaced.append(line) }
         }
     }
 }

@@ -276,6 +276,7 @@ with cluster:
         left_out, back = said[said.rindex("are left out") :].split("went back too")
         assert "kim: policy few on table public.wages" in left_out and "kim: ownership of source taps" in left_out, said
         assert "lou: SELECT on table public.wages" in back and "kim" not in back, said
+        assert "lou: SELECT on view public.kims" in left_out, said
         kim, lou = cluster.connect("kim"), cluster.connect("lou")
         equal(rows(lou, "TABLE wages"), [(1,)])
         for session, sql in (kim, "TABLE wages"), (kim, "TABLE kims"), (kim, "DROP SOURCE taps"), (lou, "TABLE kims"):
