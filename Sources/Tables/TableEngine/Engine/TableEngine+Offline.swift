@@ -13,14 +13,14 @@ extension TableEngine {
         let engine = try TableEngine(configuration)
         defer { engine.durability?.close() }
         let old: TableCatalog = engine.catalog
-        let (new, transaction): (TableCatalog, TableTransaction) = (change(old), try engine.begin())
-        // Nobody else has a lock, so each of these is done at once.
-        for schema in new.schemas where schema != old.schema(schema.name) { _ = try transaction.put(schema) }
-        for table in new.tables where table != old.table(table.id) { _ = try transaction.alterTable(table) }
-        for view in new.views where view != old.view(view.id) { _ = try transaction.put(view) }
-        for sequence in new.sequences where sequence != old.sequence(sequence.id) { _ = try transaction.put(sequence) }
-        for function in new.functions where function != old.function(function.id) { _ = try transaction.put(function) }
-        for type in new.types where type != old.type(type.id) { _ = try transaction.put(type) }
-        if transaction.hasDefined { try transaction.commitBlocking() } else { transaction.rollback() }
+        let new: TableCatalog = change(old)
+        guard
+            new.schemas != old.schemas || new.tables != old.tables || new.views != old.views
+                || new.sequences != old.sequences || new.functions != old.functions || new.types != old.types
+        else { return }
+        // Without locks: nobody else is here, and the indexes that wait to be loaded hold those of their tables.
+        let transaction: TableTransaction = try engine.begin()
+        try transaction.edit { (catalog, _) throws(LeibrixError) in catalog = new }
+        try transaction.commitBlocking()
     }
 }
