@@ -147,7 +147,7 @@ internal import Testing
         #expect(parts.count == 5)
     }
 
-    /// Of many keys only those around the ones that changed are written; what no longer needs half of its folder moves to the newest.
+    /// Of many keys only those around the ones that changed are written, as patches.
     @Test func writesSlicesThatChanged() throws {
         let folder = Self.folder()
         defer { try? Files.removeTree(folder) }
@@ -180,9 +180,9 @@ internal import Testing
         #expect(try bytes(third) > whole / 2)
         for start in [0, 20_000, 36_000] {
             try push(harness, start..<start + 1)
-            _ = try harness.engine.checkpoint(store)
+            #expect(try bytes(harness.engine.checkpoint(store)) < whole / 8)
         }
-        #expect(try !store.numbers().contains(third), "a folder that is hardly needed stays")
+        #expect(try store.numbers().contains(third), "the folder with the bases of the patches is gone")
         let restored = try Harness()
         try restored.stream(sql)
         _ = try restored.engine.restore(store)
