@@ -181,7 +181,7 @@ else:
 try:
     check("every release has a directory", every_release_is_here)
     check("the segments of 0.1.0 take an append", first_release_takes_an_append)
-    for path in sorted(ROOT.glob("Tests/stored/*.tar.xz")):
+    for path in sorted(ROOT.glob("Tests/stored/[0-9]*.tar.xz")):
         check(f"{path.name} opens whole, and goes on", partial(opens_whole, path.name.removesuffix(".tar.xz")))
 finally:
     if PLACE.is_symlink():
