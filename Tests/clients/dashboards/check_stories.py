@@ -92,7 +92,7 @@ with Server(program, f"{folder}/server", *OPTIONS) as server:
             ana.execute("SELECT tz::date AS local_day, count(*) FROM visits WHERE qty > %s GROUP BY 1", [3])
         equal(verdict("AS local_day"), "equal")
         equal(value(admin, "SELECT count(*) FROM leibrix.queries WHERE query LIKE 'SELECT tz::date%'"), 1)
-        admin.execute("DROP POLICY own ON visits; ALTER DATASET visits DISABLE ROW LEVEL SECURITY")
+        admin.execute("DROP POLICY own ON visits")
 
     @checked
     def tables():
