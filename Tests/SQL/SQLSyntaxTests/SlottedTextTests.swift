@@ -22,7 +22,7 @@ import Testing
         #expect(try withAllSlots("SELECT 1 WHERE " + condition) == "SELECT 1 WHERE " + wanted)
     }
 
-    @Test(arguments: ["a = 1 + b", "a LIKE 'x'", "f('x')", "a = ANY (ARRAY[1])", "a = 1::int"])
+    @Test(arguments: ["a = 1 + b", "a LIKE 'x'", "f('x')", "a = ANY (ARRAY[1])", "f(1::int)"])
     func otherOperandsNeedPostgres(condition: String) throws {
         #expect(try slotted("SELECT 1 WHERE " + condition)?.literals.map(\.needsPostgres) == [true])
     }

@@ -96,6 +96,9 @@ with server:
         for sql, count in ("DROP POLICY own ON of_staff", 0), ("ALTER DATASET of_staff DISABLE ROW LEVEL SECURITY", 6):
             admin.execute(sql)
             equal(value(ana, "SELECT count(*) FROM of_staff"), count)
+        admin.execute("CREATE POLICY none ON of_staff USING (false)")
+        equal(value(ana, "SELECT count(*) FROM of_staff"), 0)
+        admin.execute("DROP POLICY none ON of_staff; ALTER DATASET of_staff DISABLE ROW LEVEL SECURITY")
 
     @checked
     def _():

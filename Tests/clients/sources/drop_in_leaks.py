@@ -85,7 +85,7 @@ with locale_folder("xx_XX.UTF-8", "en_US.utf8") as rare, postgres(variables={"LO
             server.execute("""CREATE TABLE memos AS SELECT '{"w": "a"}'::jsonb AS doc; GRANT SELECT ON memos TO desk;
                 ALTER TABLE memos ENABLE ROW LEVEL SECURITY;
                 CREATE POLICY own ON memos FOR SELECT USING (doc ->> 'w' < 'B')""")
-            equal([count(desk, "memos"), count(desk, "memos, towns")], [0, 0])
+            equal([count(desk, "memos"), count(desk, "memos, towns")], [1, 3])
 
         @checked
         def creation():

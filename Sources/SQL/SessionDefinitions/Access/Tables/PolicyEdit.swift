@@ -43,8 +43,12 @@ struct PolicyEdit: Sendable {
         var relation = SecuredRelation(dataset: name, access.rowSecurity)
         if case .create = statement.action, !access.isRowSecurityDisabled { relation.security.isEnabled = true }
         let notice: String? = try apply(to: &relation)
+        // A DISABLE that only ends what the last policy has left on must not make the next policy useless.
+        let isLeftOn: Bool = access.filtersRows && access.rowSecurity.policies.isEmpty
         access.rowSecurity = relation.security
-        if case .setRowSecurity(let isEnabled?, _) = statement.action { access.isRowSecurityDisabled = !isEnabled }
+        if case .setRowSecurity(let isEnabled?, _) = statement.action {
+            access.isRowSecurityDisabled = !isEnabled && !isLeftOn
+        }
         return notice
     }
 
