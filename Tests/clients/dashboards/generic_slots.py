@@ -160,7 +160,8 @@ with Server(program, f"{folder}/server") as server:
     def other_growth():
         """a table that outgrows its statistics costs no other table its plan, and the log names that plan"""
         sql = f"SELECT id, mechanic {OWN}"
-        learn(sql)
+        # The first tries give up while they earn their indexes.
+        assert any(all(judge(sql) for _ in range(12)) for _ in range(300))
         for power in range(3, 9):
             admin.execute("INSERT INTO live.other VALUES (%s)", [10**power])
             admin.execute("SELECT sum(price) FROM live.other")
