@@ -176,7 +176,7 @@ def move(cluster, database, locale, *flags):
 
         @checked
         def limits():
-            """what keeps the order of bytes is copied, refused or reported, and the server's own tables follow the source"""
+            """what keeps the order of bytes is copied, refused or reported, and own tables follow the source"""
             copies = {name for (name,) in rows(server, "SELECT dataset FROM leibrix.datasets")}
             equal(copies - {"firms", "sales", "mailed"}, {"by_array"})
             for sql in ("SELECT email FROM mailed UNION SELECT 'a'", "SELECT array_agg(DISTINCT email) FROM mailed",

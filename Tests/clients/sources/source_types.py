@@ -57,7 +57,7 @@ with postgres() as (source, options), Server(program, folder) as server:
 
     @checked
     def _():
-        """another type makes a new version, also one that the old type holds; without following, a changed value stops"""
+        """another type makes a new version, also a narrower one; without following, a changed value stops"""
         changes = [("char(5)", "varchar(20)", True), ("char(5)", "char(7)", True), ("float8", "real", True)]
         for number, (old, new, stops) in enumerate([*changes, ("bigint", "int", False), ("varchar(5)", "text", False)]):
             name = f"retyped{number}"
@@ -69,7 +69,9 @@ with postgres() as (source, options), Server(program, folder) as server:
             source.execute(f"ALTER TABLE {name} ALTER v TYPE {new}")
             server.execute(f"REFRESH DATASET {name}")
             agrees(f"SELECT v, v::text FROM {name}")
-            declared = f"SELECT atttypid, atttypmod FROM pg_attribute WHERE attrelid = '{name}'::regclass AND attnum = 1"
+            declared = (
+                f"SELECT atttypid, atttypmod FROM pg_attribute WHERE attrelid = '{name}'::regclass AND attnum = 1"
+            )
             agrees(declared)
             if stops:
                 assert '"v" changed' in str(refusal(server.connect(), f"REFRESH DATASET {name}_stops"))

@@ -212,7 +212,8 @@ with Server(*sys.argv[1:3]) as server:
             ["CREATE MATERIALIZED VIEW gone AS TABLE members", "CREATE MATERIALIZED VIEW gone_too AS TABLE gone"],
             ["CREATE MATERIALIZED VIEW tapped AS SELECT count(*) AS n FROM taps"],
             ["DROP MATERIALIZED VIEW earlier", "CREATE MATERIALIZED VIEW earlier AS SELECT 2 AS n FROM members"],
-            ["CREATE ROLE granted", "CREATE ROLE unused", "GRANT SELECT ON t TO unused", "GRANT ALL ON taps TO granted"],
+            ["CREATE ROLE granted", "CREATE ROLE unused", "GRANT SELECT ON t TO unused",
+             "GRANT ALL ON taps TO granted"],
         ]:
             equal(outcome(message, admin, [*statements, "SELECT 1 / 0"]), "22012")
         views = "SELECT string_agg(matviewname::text, ' ' ORDER BY matviewname) FROM pg_matviews"

@@ -7,13 +7,13 @@ internal import ColumnBinding
 internal import Columnar
 internal import ControlStore
 internal import DatasetEngine
+internal import Platform
 internal import PostgresCatalog
 internal import RelationDescriptions
 internal import SQLSyntax
 internal import ServerResources
 internal import Session
 internal import StreamHost
-internal import Platform
 internal import TableEngine
 
 /// The catalog's sources. The SQL layer comes last, because it locks the engine that the catalog is installed into.

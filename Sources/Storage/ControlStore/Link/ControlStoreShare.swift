@@ -52,7 +52,8 @@ public final class ControlStoreShare: Sendable {
         let all = try store.load(ControlScope(tenant: tenant, settings: settings, hasEpochs: hasEpochs))
         var records: [ControlRecord] = all.catalogs.values.map { .catalog($0) } + all.datasets.values.map { .dataset($0) } + all.epochs.map { .epoch($0) }
         records += all.settings.map { .setting(name: $0.key, value: $0.value) }
-        return ["revision": .integer(all.revision), "records": .array(records.filter { isOwn($0.key) }.map { ControlWrite.put($0).json })]
+        let own: [JSON] = records.filter { isOwn($0.key) }.map { ControlWrite.put($0).json }
+        return ["revision": .integer(all.revision), "records": .array(own)]
     }
 
     package func isOwn(_ key: ControlKey) -> Bool {
