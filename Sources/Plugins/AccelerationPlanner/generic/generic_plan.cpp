@@ -1,9 +1,9 @@
 // The plan of a small statement for all values of its parameters, of the clock and of its policies (ADR 0052). Of our
 // rewrites it has only key sets and bounds across casts. Its conditions stay above the scans, which take their keys
 // from them as they start.
-#include "generic_plan.hpp"
 #include "../narrow/key_sets.hpp"
 #include "../pipeline/rewrites.hpp"
+#include "../slots/slots.hpp"
 #include "Plugins/AccelerationRuntime/reruns/own_tasks.hpp"
 #include "Plugins/AccelerationRuntime/small_results/direct_run.hpp"
 #include "Plugins/AccelerationRuntime/small_results/small_results.hpp"
@@ -11,7 +11,6 @@
 #include "Plugins/DuckDBPostgres/dialect.hpp"
 #include "Plugins/DuckDBPostgres/optimizer/optimizer.hpp"
 #include "lbx_generic.h"
-#include "slots.hpp"
 
 #include "duckdb/execution/physical_plan_generator.hpp"
 #include "duckdb/main/capi/capi_internal.hpp"
@@ -38,14 +37,6 @@ struct GenericStatement final : SelectStatement {
 	idx_t extra_rows = 0;
 	// Null if the plan needs DuckDB's executor.
 	unique_ptr<small::DirectStep> direct;
-};
-
-struct OptimizerRuns final : ClientContextState {
-	static std::atomic<uint64_t> &Of(ClientContext &context) {
-		return context.registered_state->GetOrCreate<OptimizerRuns>("lbx_optimizer_runs")->count;
-	}
-
-	std::atomic<uint64_t> count{0};
 };
 
 struct WithoutRewrites {
@@ -265,40 +256,7 @@ unique_ptr<QueryResult> BeginRun(PreparedStatementWrapper &wrapper, const lbx_de
 	return nullptr;
 }
 
-// DuckDB looks at a LIMIT only when a row arrives, and a plan for the value refuses a negative one at once.
-void GuardLimit(Slots &slots, BoundLimitNode &limit) {
-	if (limit.Type() != LimitNodeType::EXPRESSION_VALUE || !Slots::IsComputedFromSlots(*limit.GetExpression())) {
-		return;
-	}
-	auto type = limit.GetExpression()->return_type;
-	limit.GetExpression() = slots.Derive(std::move(limit.GetExpression()), type, [](auto &, const Value &count) {
-		if (count.IsNull() || count.GetValue<int64_t>() < 0 || count.GetValue<int64_t>() > INT32_MAX) {
-			throw InvalidInputException("the LIMIT or OFFSET does not suit a generic plan");
-		}
-		return count;
-	});
-}
-
 } // namespace
-
-void BeginOptimizerRun(RuleContext &context) {
-	OptimizerRuns::Of(context.context)++;
-	auto slots = Slots::BeingPlanned();
-	if (!slots) {
-		return;
-	}
-	if (context.state.IsEnabled(BOUND_ACROSS_CAST)) {
-		context.running = BOUND_ACROSS_CAST;
-		LocalizeZonedBounds(context);
-	}
-	EachOperator(*context.root, [&](LogicalOperator &op) {
-		if (op.type == LogicalOperatorType::LOGICAL_LIMIT) {
-			GuardLimit(*slots, op.Cast<LogicalLimit>().limit_val);
-			GuardLimit(*slots, op.Cast<LogicalLimit>().offset_val);
-		}
-	});
-	EachExpression(*context.root, [&](Bound &expression) { slots->Fold(expression); });
-}
 
 } // namespace lbx
 
@@ -341,10 +299,6 @@ duckdb_state lbx_generic_execute(duckdb_prepared_statement statement, const lbx_
 		rows = make_uniq<MaterializedQueryResult>(ErrorData("the generic plan has no transaction"));
 	}
 	return rows ? DuckDBTranslateResult(std::move(rows), result) : lbx_prepared_execute(statement, true, idle, result);
-}
-
-uint64_t lbx_connection_take_optimizer_runs(duckdb_connection connection) {
-	return OptimizerRuns::Of(ContextOf(connection)).exchange(0);
 }
 
 void lbx_generic_lift_row_limit(duckdb_connection connection) {

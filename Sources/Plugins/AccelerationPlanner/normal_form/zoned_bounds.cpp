@@ -6,7 +6,7 @@
 //
 // Where the clocks change, local times are not in the order of their instants, and a double rounds large integers. So
 // there the comparison stays, and gets a bound beside it that holds in any case.
-#include "../generic/slots.hpp"
+#include "../slots/slots.hpp"
 #include "rules.hpp"
 
 namespace lbx {

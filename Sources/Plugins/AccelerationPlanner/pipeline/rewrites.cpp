@@ -1,5 +1,5 @@
 #include "rewrites.hpp"
-#include "../generic/generic_plan.hpp"
+#include "optimizer_runs.hpp"
 #include "../narrow/key_sets.hpp"
 #include "../normal_form/list_calls.hpp"
 #include "../parts/search.hpp"
