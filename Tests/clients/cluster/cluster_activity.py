@@ -46,6 +46,7 @@ with Cluster(*sys.argv[1:3]) as cluster:
     ana, bob = cluster.user("ana", "TENANT acme"), cluster.user("bob", "TENANT acme")
     add_file(f"{cluster.lake}/t", "FROM range(20000) r(n)")
     acme.execute("CREATE DATASET t FROM lake.t WITH (replicas = 2)")
+    acme.execute("GRANT SELECT ON t TO ana, bob")
     acme.execute("REFRESH DATASET t")
     until(lambda: one(admin, "SELECT count(*) FILTER (WHERE serving) = 2 FROM leibrix.assignments"))
 
