@@ -174,7 +174,7 @@ with Cluster(*sys.argv[1:3], workers=3) as cluster:
             add_file(f"{cluster.lake}/next", f"SELECT {columns} FROM range(100) r(id)")
             shutil.move(f"{cluster.lake}/next/0.parquet", f"{cluster.lake}/stock/0.parquet")
 
-        add_file(f"{cluster.lake}/stock", "SELECT id, 1 AS shelf, 2 AS price FROM range(100) r(id)")
+        add_file(f"{cluster.lake}/stock", "SELECT id, 1 AS shelf, 2.5 AS price FROM range(100) r(id)")
         for name, layout in ("copied", ""), ("parted", f", {LAYOUTS[0]}"):
             options = f"on_schema_change = 'follow', refresh = '1s', fallback = false{layout}"
             session.execute(f"CREATE DATASET {name} FROM lake.stock WITH ({options}); REFRESH DATASET {name}")
