@@ -206,6 +206,8 @@ extension TableTransaction {
     /// Whether the first row of each write still has this transaction's stamp.
     fileprivate func ownsWrites(as id: TransactionID) -> Bool {
         writes.allSatisfy { entry in
+            // A replayed load has an insert without rows.
+            if entry.kind == .insert, entry.count == 0 { return true }
             guard let reader = unsafe touched[Int(entry.store)].reader(entry.row) else { return true }
             let stamps = unsafe entry.kind == .delete ? reader.pointee.deleted : reader.pointee.inserted
             let stamp: Stamp = unsafe stamps[entry.row.slot].load(ordering: .relaxed)
