@@ -92,7 +92,9 @@ struct QueryInputs {
             return !name.lowercased().hasPrefix("json") && words.contains(column.name)
         }
         try follow(&object, words, isExact: isOfTables || readsNumerics || readsOwnTypes)
-        if isOfTables || isPostgres && readsOwnTypes { return }
+        // A lookup's server compares its keys itself, and is asked by the bare columns.
+        let asksLookup: Bool = streams.contains { $0.kind == .lookup }
+        if isOfTables || isPostgres && readsOwnTypes && !asksLookup { return }
         if readsNumerics || readsOwnTypes {
             // Joins of events test one pair at a time, which is too slow with numerics of any size.
             if isPostgres, !serialized.contains("\"join_type\""), (try? host.explainUnmade(object)) != nil { return }
