@@ -87,7 +87,7 @@ public final class Bridge {
             case "connect": return connect(request.get(1), request.get(2), request.subList(3, request.size()));
             case "tables": return tables(request.get(1));
             case "keys": return keys(request.get(1), request.get(2));
-            case "describe": return describe(request.get(1));
+            case "describe": return describe(request.get(1), request.get(2), request.get(3));
             case "read":
                 return read(request.get(1), request.get(2), Integer.parseInt(request.get(3)),
                     Boolean.parseBoolean(request.get(4)), request.subList(5, request.size()));
@@ -207,7 +207,7 @@ public final class Bridge {
         return "{\"keys\":[" + String.join(",", columns) + "]}";
     }
 
-    private String describe(String query) throws SQLException {
+    private String describe(String query, String place, String table) throws SQLException {
         List<String> columns = new ArrayList<>();
         try (Statement statement = begin(); ResultSet rows = statement.executeQuery(query)) {
             ResultSetMetaData shape = rows.getMetaData();
@@ -219,7 +219,37 @@ public final class Bridge {
         } finally {
             running = null;
         }
-        return "{\"columns\":[" + String.join(",", columns) + "]}";
+        return "{\"columns\":[" + String.join(",", columns) + "],\"comments\":[" + comments(place, table) + "]}";
+    }
+
+    /** The table's has the empty name. The driver takes names as patterns, so it may list other tables too. */
+    private String comments(String place, String table) throws SQLException {
+        DatabaseMetaData source = connection.getMetaData();
+        String named = place.isEmpty() ? null : place;
+        boolean hasSchemas = source.supportsSchemasInDataManipulation();
+        String catalog = hasSchemas ? connection.getCatalog() : named;
+        String schema = hasSchemas ? named : null;
+        List<String> comments = new ArrayList<>();
+        try {
+            for (boolean isTable : new boolean[] {true, false}) {
+                try (ResultSet rows = isTable
+                        ? source.getTables(catalog, schema, table, null)
+                        : source.getColumns(catalog, schema, table, "%")) {
+                    while (rows.next()) {
+                        boolean isInSchema = schema == null || schema.equals(rows.getString(2));
+                        if (!isInSchema || !table.equals(rows.getString(3))) continue;
+                        String nameOrKind = rows.getString(4);
+                        String text = rows.getString(isTable ? 5 : 12);
+                        // MySQL's comment on every view is its kind.
+                        if (text == null || isTable && text.equals(nameOrKind)) continue;
+                        comments.add(Json.object("name", isTable ? "" : nameOrKind, "text", text));
+                    }
+                }
+            }
+        } catch (SQLException | UnsupportedOperationException unknown) {
+            attempt(connection::rollback);
+        }
+        return String.join(",", comments);
     }
 
     private static String typeCode(int number) {

@@ -22,6 +22,7 @@ package protocol ChangeSource: AnyObject {
     func requireSetup(for table: SourceTable) throws(LeibrixError)
     /// Whether the table, a parent or a partition of it has row security.
     func hasRowSecurity(_ table: SourceTable) throws(LeibrixError) -> Bool
+    func comments(of table: SourceTable) throws(LeibrixError) -> SourceComments
 
     /// nil where there is no such table. Throws `incompatibleSchema` for one whose changes cannot be captured, or
     /// only with harm to the source.

@@ -38,6 +38,11 @@ package final class MySQLChangeSource: ChangeSource {
 
     package func hasRowSecurity(_ table: SourceTable) -> Bool { false }
 
+    package func comments(of table: SourceTable) throws(LeibrixError) -> SourceComments {
+        let sql: String = SourceComments.mysqlQuery(schema: table.schema, table: table.name)
+        return SourceComments(try server.ask(sql, width: 2).map { ($0[0], $0[1]) })
+    }
+
     package func requireSetup(for table: SourceTable) throws(LeibrixError) {
         try server.requirePrivileges(on: table)
         try server.requireReadableRows(of: table)

@@ -207,7 +207,7 @@ final class CatalogDescription: SessionSignals {
                     .init(object.declared.first { $0.field == column } ?? ColumnDefinition(column.name, column.type))
                 },
                 // pg_dump takes the last character of a view's query for a semicolon.
-                comment: object.comments[""] ?? (object.kind == .view ? nil : object.kind.rawValue.lowercased()), definition: object.query.map { " \($0);" })
+                comment: object.comments[""], definition: object.query.map { " \($0);" })
             relation.comment(columns: object.comments)
             relation.owner = object.owner
             relation.privileges = object.privileges
@@ -223,12 +223,12 @@ final class CatalogDescription: SessionSignals {
         }
         let sizes: [String: (rows: Int64, bytes: Int64)] = engine.readySizes(tenant: tenant)
         let relations = described.map { dataset in
-            let name = dataset.spec.qualifiedName
+            let (name, comments) = (dataset.spec.qualifiedName, dataset.shownComments)
             var relation = CatalogSnapshot.Relation(
                 schema: name.schema, name: name.name, columns: dataset.knownColumns.map { .init($0) },
-                comment: dataset.spec.comments[""] ?? "dataset of \(dataset.spec.source.joined(separator: "."))",
+                comment: comments[""],
                 rows: sizes[dataset.spec.name]?.rows ?? 0, bytes: sizes[dataset.spec.name]?.bytes ?? 0)
-            relation.comment(columns: dataset.spec.comments)
+            relation.comment(columns: comments)
             return relation
         }
         return zip(relations, described).map(DatasetDescription(described, principals, catalog).complete)

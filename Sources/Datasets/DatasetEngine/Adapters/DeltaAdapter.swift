@@ -175,6 +175,7 @@ struct DeltaAdapter: SourceAdapter {
             sharedMark: (state.metadata["id"]?.string ?? "") + (isNamed ? root : ""), origins: schema.origins,
             identity: state.metadata["id"]?.string ?? "")
         table.refuse(schema.refusedColumns)
+        table.comments = schema.comments
         let live = state.files.map { ($0, $0.readStatistics()) }
         table.files = live.map { file, statistics in
             Self.sourceFile(file, statistics, use.timeColumn.map(schema.stored))

@@ -21,6 +21,7 @@ struct DeltaSchema: Sendable {
     private(set) var type: DeltaType?
     /// These are not in `type`.
     private(set) var refusedColumns: [RefusedColumn] = []
+    private(set) var comments = SourceComments()
 
     init(_ state: DeltaState) throws(LeibrixError) {
         isMapped = state.columnMapping != nil
@@ -38,6 +39,9 @@ struct DeltaSchema: Sendable {
             }
         }
         type = DeltaType.make(["fields": .array(fields)], isMapped: isMapped)
+        comments = SourceComments(
+            [("", state.metadata["description"]?.string)]
+                + fields.map { ($0["name"]?.string ?? "", $0["metadata"]?["comment"]?.string) })
         for field in fields {
             guard let name = field["name"]?.string else { continue }
             let folded = ColumnDefinition.folded(name)

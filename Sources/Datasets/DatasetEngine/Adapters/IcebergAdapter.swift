@@ -76,6 +76,7 @@ struct IcebergAdapter: SourceAdapter {
         table.identity = metadata["table-uuid"]?.string ?? ""
         table.partitionColumns = IcebergSchema.partitionColumns(metadata)
         table.identifierColumns = IcebergSchema.identifierColumns(metadata, snapshot: poll.snapshotID)
+        table.comments = IcebergSchema.comments(metadata, snapshot: poll.snapshotID)
         table.sharedMark = metadata["table-uuid"]?.string ?? ""
         return table
     }

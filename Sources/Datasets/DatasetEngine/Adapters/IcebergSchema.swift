@@ -100,6 +100,15 @@ enum IcebergSchema {
         return found.allSatisfy { $0.count == 1 } ? found.map { $0[0] } : []
     }
 
+    /// A description that was written after the snapshot counts, since that makes a new schema and no snapshot.
+    static func comments(_ metadata: JSON, snapshot: String?) -> SourceComments {
+        let current: [JSON] = fields(metadata, snapshot: nil)
+        let columns: [(name: String, text: String?)] = fields(metadata, snapshot: snapshot).map { field in
+            (field["name"]?.string ?? "", (current.first { $0["id"] == field["id"] } ?? field)["doc"]?.string)
+        }
+        return SourceComments([("", metadata["properties"]?["comment"]?.string)] + columns)
+    }
+
     private static func schema(_ metadata: JSON, snapshot: String?) -> JSON? {
         let wanted = number(metadata, snapshot: snapshot)
         return metadata["schemas"]?.array?.first { $0["schema-id"]?.integer == wanted } ?? metadata["schema"]

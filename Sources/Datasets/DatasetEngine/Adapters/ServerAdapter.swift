@@ -127,6 +127,11 @@ struct ServerAdapter: SourceAdapter {
         case .mysql: try describeMySQL(&found, schema, name, use, connection)
         }
         if delegates(use) { found.remote = try remoteTable(schema, name, found.columns, connection) }
+        if !use.delegates, [.postgres, .mysql].contains(catalog.type) {
+            let query = dialect == .postgres ? SourceComments.postgresQuery : SourceComments.mysqlQuery
+            found.comments = SourceComments(
+                try remote(query(schema, name), connection).map { ($0[0].text ?? "", $0[1].text) })
+        }
         return found
     }
 

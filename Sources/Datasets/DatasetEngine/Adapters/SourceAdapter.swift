@@ -239,6 +239,7 @@ struct SourceTable: Sendable {
     var columnsReadByName: Set<String> = []
     /// Where there is no `rowsTotal`: throws unless these files have the rows that the metadata states.
     var checkRowCounts: (@Sendable ([SourceFile]) throws(LeibrixError) -> Void)?
+    var comments = SourceComments()
 }
 
 struct RefusedColumn: Sendable {

@@ -62,8 +62,9 @@ final class JDBCAdapter: SourceAdapter {
         throws(LeibrixError) -> SourceTable
     {
         let (source, options) = (try connected(connection), try JDBCOptions(catalog))
-        let name = try source.resolve(table)
-        let answer = try source.bridge.ask(["describe", "SELECT * FROM \(name) WHERE 1 = 0"])
+        let found = try source.find(table)
+        let name: String = source.spelled(found)
+        let answer = try source.bridge.ask(["describe", "SELECT * FROM \(name) WHERE 1 = 0", found.schema, found.name])
         let columns = Self.needed((answer["columns"]?.array ?? []).map { JDBCColumn($0) }, by: use.spec)
         var names: Set<String> = []
         let fields = try columns.map { (column) throws(LeibrixError) -> Field in
@@ -83,10 +84,13 @@ final class JDBCAdapter: SourceAdapter {
         described.withLock { $0 = (name, fields) }
         let cells = fields.map { "NULL::\($0.mapping.type) AS \(sqlIdentifier($0.name))" }
         let empty = "(SELECT \(cells.joined(separator: ", ")) LIMIT 0)"
-        return SourceTable(
+        var result = SourceTable(
             snapshotID: poll.snapshotID, mark: poll.mark, relation: empty,
             columns: try SourceAdapters.columns(of: empty, connection), rowsTotalOrigin: "count(*) at the source",
             sharedMark: poll.mark)
+        result.comments = SourceComments(
+            (answer["comments"]?.array ?? []).map { ($0["name"]?.string ?? "", $0["text"]?.string) })
+        return result
     }
 
     /// The columns that the dataset lists, and those that its other options may name.

@@ -52,13 +52,12 @@ struct JDBCSession: Sendable {
         return paths.sorted { $0.lexicographicallyPrecedes($1) }
     }
 
-    /// The table's name in the source's SQL. Only what the source lists is read. Throws `undefinedSourceTable`.
-    func resolve(_ path: [String]) throws(LeibrixError) -> String {
-        let table = try find(path)
-        return [table.schema, table.name].filter { !$0.isEmpty }.map(quoted).joined(separator: ".")
+    /// The name in the source's SQL of a table that `find` gave.
+    func spelled(_ table: (schema: String, name: String)) -> String {
+        [table.schema, table.name].filter { !$0.isEmpty }.map(quoted).joined(separator: ".")
     }
 
-    /// Its schema and name as the source stores them.
+    /// Its schema and name as the source stores them. Only what the source lists is read. Throws `undefinedSourceTable`.
     func find(_ path: [String]) throws(LeibrixError) -> (schema: String, name: String) {
         let (schema, name) = (path.count == 1 ? defaultSchema : path.first ?? "", path.last ?? "")
         // A full listing can take long, so the likely spellings are asked for first.

@@ -52,7 +52,7 @@ extension RefreshRun {
 extension SourceTable {
     func columnOrigins(of columns: [ColumnDefinition]) -> ColumnOrigins {
         var found = ColumnOrigins()
-        found.table = identity
+        (found.table, found.comments) = (identity, comments)
         for name in columns.map(\.foldedName) {
             found.ids[name] = columnNumbers[name] ?? origins[name]?.id
             found.collations[name] = collations[name]

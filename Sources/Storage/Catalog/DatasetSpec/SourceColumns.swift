@@ -19,6 +19,7 @@ package struct ColumnOrigins: Sendable, Hashable {
     package var lineage = ColumnLineage()
     /// By folded name: the OIDs that the collations of PostgreSQL's columns have there.
     package var collations: [String: String] = [:]
+    package var comments = SourceComments()
 
     package init() {}
 
@@ -26,6 +27,7 @@ package struct ColumnOrigins: Sendable, Hashable {
         (table, ids) = (json["table"]?.string ?? "", CatalogSpec.strings(json["ids"]))
         (order, lineage) = (json["order"]?.names ?? [], ColumnLineage(json: json["lineage"] ?? .null))
         collations = CatalogSpec.strings(json["collations"])
+        comments = SourceComments(json: json["comments"])
     }
 
     package var json: JSON {
@@ -33,6 +35,7 @@ package struct ColumnOrigins: Sendable, Hashable {
         let all: JSON = [
             "table": .string(table), "ids": CatalogSpec.json(ids), "order": order.isEmpty ? .null : JSON(names: order),
             "lineage": lineage.json, "collations": collations.isEmpty ? .null : CatalogSpec.json(collations),
+            "comments": comments.json,
         ]
         return .object((all.members ?? []).filter { !$0.value.isNull })
     }

@@ -124,6 +124,12 @@ extension Replication {
         // The source's policies do not come along, so default privileges must not open the table.
         if !empty.privileges.isEmpty, try source.hasRowSecurity(table) { empty.privileges = [] }
         if options.keepsDefinitions { try addGeneratedColumns(to: &table, earlier: nil, owner: empty.owner) }
-        return try MirroredTable(empty, of: table, options, catalog: catalog, engine)
+        var mirror = try MirroredTable(empty, of: table, options, catalog: catalog, engine)
+        let comments: SourceComments = try source.comments(of: table)
+        mirror.table.comment = comments.table
+        for index in mirror.table.columns.indices {
+            mirror.table.columns[index].comment = comments.column(mirror.table.columns[index].name)
+        }
+        return mirror
     }
 }

@@ -69,6 +69,13 @@ package final class PostgresChangeSource: ChangeSource {
         try withControl { (connection) throws(LeibrixError) in try connection.rowSecurity(of: table.path).isProtected }
     }
 
+    package func comments(of table: SourceTable) throws(LeibrixError) -> SourceComments {
+        let sql: String = SourceComments.postgresQuery(schema: table.schema, table: table.name)
+        return try withControl { (connection) throws(LeibrixError) in
+            SourceComments(try connection.rows(sql, width: 2).map { ($0[0], $0[1]) })
+        }
+    }
+
     package func requireSetup(for table: SourceTable) throws(LeibrixError) {
         try withControl { (connection) throws(LeibrixError) in
             try connection.requirePrivileges(on: table, publishes: options.publication == nil, isFirst: isFirst)
