@@ -283,7 +283,9 @@ let rooms: [Room] = [
     Room(5, "Protocols/PostgresDoor", uses: [
         "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog", "ValueFormats",
     ]),
+    Room(5, "Protocols/MCP", uses: ["Base", "Columnar", "Reactor", "SQLSyntax", "Doorway", "ExploreSQL", "ValueFormats"]),
     Room(5, "Protocols/HTTPDoor", uses: [
+        "MCP", "Coordination",
         "TokenAuth", "Tracing", "Workspace", "ExploreSQL", "Publishing", "Visitors", "Catalog",
         "CCompress", "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "PostgresInput", "Doorway", "DuckDBKit", "Connectors", "ValueFormats",
     ]),
@@ -477,6 +479,7 @@ let tests: [(path: String, uses: [String])] = [
     ]),
     ("SQL/ExploreSQLTests", ["ExploreSQL", "Base"]),
     ("SQL/PublishingTests", ["Publishing", "ExploreSQL", "Visitors", "Doorway", "Catalog", "Base"]),
+    ("Protocols/MCPTests", ["MCP", "ExploreSQL", "Base"]),
     ("Protocols/DoorwayTests", ["Doorway", "Reactor", "Base", "Platform"]),
     ("Protocols/HTTPDoorTests", ["HTTPDoor", "Session", "Reactor", "Columnar", "Base", "Platform"]),
     ("Cluster/GatewayTests", ["Gateway", "Base"]),
@@ -593,6 +596,8 @@ let coldTargets: [String: String] = [
     "Archive": "-Osize",
     // The metadata of a commit to a lake. DuckDB writes the rows.
     "IcebergWriter": "-Onone",
+    // A model's calls, whose results are at most 1,000 rows.
+    "MCP": "-Osize",
     // Cgroups, when a process starts or a quota changes.
     "ResourceControl": "-Onone",
     // A source's settings and grants, when `leibrix up` starts.

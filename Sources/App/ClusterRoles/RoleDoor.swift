@@ -7,6 +7,7 @@ internal import ServerConfiguration
 internal import Session
 
 final class RoleState: HTTPService {
+    var version: String { Version.current }
     let allowedOrigins: [String]
     let forwarder: (any RequestForwarder)?
     let sessions: TenantServers? = nil

@@ -318,6 +318,7 @@ public struct QuickStart: Sendable {
 
             Explore   http://\(server.http)/#explore
             Console   http://\(server.http)/
+            MCP       http://\(server.http)/mcp
             Connect   psql -h \(server.postgres.host) -p \(server.postgres.port) -U admin leibrix\
             \(isDropIn ? "" : "\nBI tools  postgresql://admin@\(server.postgres)/leibrix")
             Data      \(directory)

@@ -5,6 +5,7 @@ package struct AuditEvent: Sendable, Hashable {
     package enum Kind: String, Sendable {
         case login, ddl, denied
         case loginFailed = "login_failed"
+        case toolCall = "tool_call"
         /// Events came faster than they could be written.
         case overflow
     }

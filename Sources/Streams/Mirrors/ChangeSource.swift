@@ -23,7 +23,6 @@ package protocol ChangeSource: AnyObject {
     /// Whether the table, a parent or a partition of it has row security.
     func hasRowSecurity(_ table: SourceTable) throws(LeibrixError) -> Bool
     func comments(of table: SourceTable) throws(LeibrixError) -> SourceComments
-
     /// nil where there is no such table. Throws `incompatibleSchema` for one whose changes cannot be captured, or
     /// only with harm to the source.
     func describe(_ name: [String], slot: String, keepsDefinitions: Bool) throws(LeibrixError) -> SourceTable?

@@ -6,6 +6,7 @@ import Testing
 @testable import HTTPDoor
 
 struct FixedService: HTTPService {
+    var version: String { "1.0.0" }
     var reasons: [String] = []
     var allowedOrigins: [String] = []
     var sessions: SQLServer? { nil }

@@ -7,6 +7,7 @@ package import Workspace
 
 /// What the HTTP door tells of the server, and whom it asks.
 package final class ServerState: HTTPService {
+    package var version: String { Version.current }
     private struct State {
         var reasons: [@Sendable () -> [String]] = []
         var datasetReasons: [@Sendable () -> [String]] = []

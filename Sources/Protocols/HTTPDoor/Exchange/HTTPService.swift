@@ -10,6 +10,8 @@ public protocol HTTPService: Sendable {
     func reasonsNotReady() -> [String]
     /// The same for an orchestrator, whose rolling update a dataset that cannot load must not hold up.
     func reasonsNotReadyExcludingDatasets() -> [String]
+    /// The product's.
+    var version: String { get }
     /// Prometheus text.
     func metrics() -> String
     /// An object: version, uptime, what is there.
@@ -51,9 +53,11 @@ enum HTTPRoutes {
     private static func methods(of path: String) -> [String] {
         if path == HTTPPaths.query || path.hasPrefix(HTTPPaths.sources) && path != HTTPPaths.sources { return ["POST"] }
         if path == HTTPPaths.signIn { return ["GET", "POST"] }
-        if path == HTTPPaths.ticket { return ["POST"] }
+        if path == HTTPPaths.ticket || path == HTTPPaths.mcp { return ["POST"] }
         if path == HTTPPaths.embeddedPage { return ["GET"] }
-        if paths.contains(path) || ConsoleRoutes.serves(path) { return ["GET", "HEAD"] }
+        if paths.contains(path) || ConsoleRoutes.serves(path) || path + "/" == ManualFile.root {
+            return ["GET", "HEAD"]
+        }
         return AdminRoute.matching(path).map(\.method) + WorkspaceRoute.matching(path).map(\.method)
             + ModelRoute.matching(path).map(\.rawValue) + PublicationRoute.matching(path).map(\.method)
     }
@@ -67,6 +71,11 @@ enum HTTPRoutes {
         guard methods.contains(request.method) else {
             let allowed = methods.joined(separator: ", ")
             return HTTPResponse(405, "\(request.path.prefix(200)) takes \(allowed).\n", allow: allowed + ", OPTIONS")
+        }
+        if request.path + "/" == ManualFile.root {
+            var response = HTTPResponse(308, "")
+            response.fields = [("Location", "manual/")]
+            return response
         }
         guard paths.contains(request.path) else { return access.isRefused ? access.refusal : nil }
         switch request.path {
@@ -87,6 +96,10 @@ enum HTTPRoutes {
 /// Whether a page may talk to this server (Fetch, "CORS protocol"). Loopback trusts whoever connects, and a browser connects
 /// for any page: so a page of another origin is refused unless it was allowed.
 struct OriginAccess {
+    private static let allowedHeaders = """
+        Authorization, Content-Type, Traceparent, Tracestate, Leibrix-Database, MCP-Protocol-Version, Mcp-Method, Mcp-Name
+        """
+
     private let origin: String?
     private let isAllowed: Bool
 
@@ -125,7 +138,7 @@ struct OriginAccess {
         var response = HTTPResponse(204, "")
         response.fields = [
             ("Access-Control-Allow-Methods", "GET, POST, PATCH, DELETE, OPTIONS"),
-            ("Access-Control-Allow-Headers", "Authorization, Content-Type, Traceparent, Tracestate, Leibrix-Database"),
+            ("Access-Control-Allow-Headers", Self.allowedHeaders),
             ("Access-Control-Max-Age", "600"),
         ]
         return response

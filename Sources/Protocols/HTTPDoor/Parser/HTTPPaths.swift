@@ -7,6 +7,7 @@ enum HTTPPaths {
     static let sources = "/sources/"
     static let admin = "/api/v1/"
     static let signIn = "/auth/sso"
+    static let mcp = "/mcp"
     static let ticket = "/auth/ticket"
     static let embeddedPage = admin + "embedded-page"
 

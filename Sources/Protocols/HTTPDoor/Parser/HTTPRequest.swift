@@ -22,7 +22,7 @@ public struct HTTPRequest: Sendable, Hashable {
 
     var takesBody: Bool {
         guard method == "POST" || method == "PATCH" else { return false }
-        return [HTTPPaths.query, HTTPPaths.signIn].contains(path)
+        return [HTTPPaths.query, HTTPPaths.signIn, HTTPPaths.mcp].contains(path)
             || [HTTPPaths.sources, HTTPPaths.admin].contains(where: path.hasPrefix)
     }
 

@@ -3,6 +3,7 @@
 internal import Base
 internal import Columnar
 internal import Doorway
+internal import MCP
 internal import Platform
 internal import Publishing
 internal import Reactor
@@ -97,7 +98,7 @@ final class QueryRunner<Service: HTTPService> {
 
     /// A relayed request has its span in the process that the client is connected to.
     private func startSpan(_ request: HTTPRequest) -> TraceSpan? {
-        let routes = [HTTPPaths.query, HTTPPaths.sources, HTTPPaths.admin]
+        let routes = [HTTPPaths.query, HTTPPaths.sources, HTTPPaths.admin, HTTPPaths.mcp]
         guard record == nil, SpanExporter.shared != nil, let route = routes.first(where: request.path.hasPrefix) else {
             return nil
         }
@@ -155,8 +156,14 @@ final class QueryRunner<Service: HTTPService> {
     private func dispatch(_ request: HTTPRequest, _ opening: SessionOpening, _ body: AnswerBody)
         async throws(LeibrixError) -> Bool
     {
+        var call: ToolCall?
+        switch MCPRoute.request(request, service) {
+        case .answered(let reply)?: return try await MCPRoute.send(reply, body)
+        case .call(let asked)?: call = asked
+        case nil: break
+        }
         if let forwarder = service.forwarder {
-            let sql = try statement(of: request)?.sql ?? WorkspaceRoute.pageQuery(of: request)
+            let sql = try statement(of: request)?.sql ?? call?.routingSQL ?? WorkspaceRoute.pageQuery(of: request)
             return try await body.relay { () async throws(LeibrixError) in
                 try await forwarder.forward(request.relayed, sql: sql, opening, from: socket)
             }
@@ -167,7 +174,13 @@ final class QueryRunner<Service: HTTPService> {
                 try await RequestRelay(taker, socket).run(request, opening)
             }
         }
-        if EmbeddedPage.isAsked(for: request, opening) {
+        if let call {
+            let reply = try await withSession(sessions, ToolCall.opening(for: opening)) {
+                (session) throws(LeibrixError) in
+                try await MCPRoute.answer(call, opening, session, try workspace())
+            }
+            return try await MCPRoute.send(reply, body)
+        } else if EmbeddedPage.isAsked(for: request, opening) {
             try await visit(try await EmbeddedPage(request, opening, try workspace()), request, sessions, body)
         } else if let query = try statement(of: request) {
             var opening = opening

@@ -1,5 +1,5 @@
 internal import Audit
-internal import Base
+package import Base
 internal import Catalog
 internal import ControlStore
 internal import SQLSyntax
@@ -33,6 +33,19 @@ extension SQLSession {
             failure = error
             throw error
         }
+    }
+}
+
+extension SQLSession: ToolCallRecording {
+    package func recordToolCall(_ call: String, error: LeibrixError?, ranStatement: Bool) {
+        audit(.toolCall, statement: call, error: error)
+        if let error, !ranStatement { server.queries.noteRefusal(of: call, error, identity, server.clock) }
+    }
+
+    /// A read-only transaction may still signal, notify and lock. An agent's call affects no other session.
+    func refuseInToolCall(_ command: String) throws(LeibrixError) {
+        guard door == SessionOpening.mcpProtocol else { return }
+        throw LeibrixError(.readOnlyTransaction, "cannot execute \(command) through MCP", hint: "Its tools only read.")
     }
 }
 

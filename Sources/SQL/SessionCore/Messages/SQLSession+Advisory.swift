@@ -194,7 +194,9 @@ final class MessageCalls: Sendable {
                 "lbx_" + name, [.integer] + arguments, returns: returns, isVolatile: true,
                 dependsOn: [.server, .effects]
             ) { [self] (values) throws(LeibrixError) in
-                try body(try session(values), values)
+                let caller: SQLSession = try session(values)
+                try caller.refuseInToolCall(name + "()")
+                return try body(caller, values)
             })
     }
 }

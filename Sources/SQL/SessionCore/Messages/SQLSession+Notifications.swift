@@ -23,6 +23,7 @@ extension SQLSession {
     }
 
     func notify(_ channel: String, _ payload: String) throws(LeibrixError) {
+        try refuseInToolCall("NOTIFY")
         guard !channel.isEmpty, channel.utf8.count <= 63 else {
             throw LeibrixError(.invalidValue, channel.isEmpty ? "channel name cannot be empty" : "channel name too long", hint: "Use 1 to 63 bytes.", sqlState: "22023")
         }

@@ -19,6 +19,9 @@ extension Privileges {
         let (rights, named) = (context.rightsSnapshot, plan.description.named)
         do throws(LeibrixError) {
             try requireUsage(ofRoutinesIn: plan.parsed.text)
+            for name in named.functions where Self.ofAdministrators.contains(name) {
+                try context.session.refuseInToolCall(name + "()")
+            }
             if !context.user.isAdministrator { try requireReadable(named, exempt) }
         } catch {
             try context.session.rights.requireCurrent(rights, for: named)

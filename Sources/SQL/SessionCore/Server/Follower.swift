@@ -32,6 +32,7 @@ enum FollowerFunctions {
                         .permissionDenied, "permission denied for function pg_promote",
                         hint: "Ask an administrator of the default tenant.")
                 }
+                try session.refuseInToolCall("pg_promote()")
                 guard let follower else {
                     throw LeibrixError(
                         .objectInUse, "recovery is not in progress", hint: "Run it on a server started with --follow.",
