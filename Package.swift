@@ -116,6 +116,7 @@ let rooms: [Room] = [
     Room(2, "Storage/Catalog", uses: ["Base", "Columnar"]),
     Room(2, "SQL/Collations", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
     Room(2, "SQL/ColumnBinding", uses: ["Base", "Columnar", "SQLSyntax", "Catalog"]),
+    Room(2, "Datasets/RefreshRules", uses: ["Base", "Columnar", "Catalog"]),
     Room(2, "SQL/SQLPlanning", uses: ["Base", "Columnar", "SQLSyntax", "PostgresInput", "Catalog"]),
     Room(2, "SQL/Analyzer", uses: ["CPostgresGrammar", "Base", "Platform", "Columnar", "SQLSyntax", "PostgresInput", "Catalog", "SQLPlanning"]),
     Room(2, "SQL/ExploreSQL", uses: ["Base", "SQLSyntax"]),
@@ -151,6 +152,7 @@ let rooms: [Room] = [
     ]),
     Room(3, "Datasets/Metastores", uses: ["Base", "Platform", "Columnar", "HTTPClient", "LakeFormats"]),
     Room(3, "Datasets/DatasetEngine", uses: [
+        "RefreshRules",
         "Backoff", "ColumnBinding",
         "Confinement", "RemoteCalls", "LakeFormats", "Metastores", "AWSSigning",
         "Base", "Platform", "Columnar", "ProcessLink", "Reactor", "HTTPClient", "DuckDBKit", "ColumnStore", "Catalog",
@@ -219,6 +221,7 @@ let rooms: [Room] = [
         "PostgresInput", "QueryRouter", "Recipes", "Scheduling", "StoredSubqueries",
     ]),
     Room(4, "SQL/SessionBasics", uses: [
+        "RefreshRules",
         "Acceleration", "Analyzer", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "DatasetEngine",
         "Doorway", "DuckDBKit", "Platform", "PostgresInput", "QueryExecution", "QueryRouter", "SQLPlanning",
         "SQLSyntax", "StreamHost", "TableEngine",
@@ -248,6 +251,7 @@ let rooms: [Room] = [
         "ColumnBinding",
     ]),
     Room(4, "SQL/SessionAdministration", uses: [
+        "RefreshRules",
         "Collations",
         "Acceleration", "Analyzer", "Base", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "DuckDBKit",
         "Platform", "QueryExecution", "Reactor", "SQLSyntax", "SessionChanges", "SessionCore", "SessionDefinitions",
@@ -286,6 +290,7 @@ let rooms: [Room] = [
     Room(5, "Protocols/MCP", uses: ["Base", "Columnar", "Reactor", "SQLSyntax", "Doorway", "ExploreSQL", "ValueFormats"]),
     Room(5, "Protocols/HTTPDoor", uses: [
         "MCP", "Coordination",
+        "RefreshRules",
         "TokenAuth", "Tracing", "Workspace", "ExploreSQL", "Publishing", "Visitors", "Catalog",
         "CCompress", "Base", "Platform", "Columnar", "Reactor", "SQLSyntax", "PostgresInput", "Doorway", "DuckDBKit", "Connectors", "ValueFormats",
     ]),
@@ -327,6 +332,7 @@ let rooms: [Room] = [
         "ProcessLink", "ResourceControl", "ServerConfiguration", "Session",
     ]),
     Room(6, "App/RelationDescriptions", uses: [
+        "RefreshRules",
         "Collations",
         "Acceleration", "Base", "Catalog", "ClusterStore", "Columnar", "ControlStore", "Coordination", "DatasetEngine",
         "Doorway", "DuckDBKit", "Mirrors", "Platform", "PostgresCatalog", "RemoteCalls", "SQLSyntax", "Session",
@@ -334,6 +340,7 @@ let rooms: [Room] = [
         "ColumnBinding",
     ]),
     Room(6, "App/ManagementRPC", uses: [
+        "RefreshRules",
         "Base", "Columnar", "DuckDBKit", "FlightDoor", "Platform", "PostgresClient", "RPCDoor", "Reactor",
         "ServerConfiguration", "SessionLink",
     ]),
@@ -406,6 +413,7 @@ let rooms: [Room] = [
     ]),
     Room(6, "App/leibrix-bench", .executable, uses: ["Base", "Platform", "Leibrix", "Benchmarks"]),
     Room(6, "App/leibrix-cli", .executable, uses: [
+        "RefreshRules",
         "CConnectHooks", "CHeapMeter", "Confinement", "Comparison", "Catalog", "ClusterRestore",
         "Leibrix", "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "WriteAheadLog", "DatasetEngine", "TableEngine", "PostgresClient", "CEdit",
     ]),
@@ -469,7 +477,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Streams/StreamHostTests", [
         "CAllocations", "StreamHost", "StreamEngine", "TableEngine", "WriteAheadLog", "DuckDBKit", "ControlStore", "Catalog", "Columnar", "Base", "Platform",
     ]),
-    ("SQL/SessionTests", ["SessionBasics", "SessionCore", "Session", "TableEngine", "SQLSyntax", "DuckDBKit", "Catalog", "ControlStore", "Columnar", "Base", "Platform"]),
+    ("SQL/SessionTests", ["RefreshRules", "SessionBasics", "SessionCore", "Session", "TableEngine", "SQLSyntax", "DuckDBKit", "Catalog", "ControlStore", "Columnar", "Base", "Platform"]),
     ("Protocols/ValueFormatsTests", [
         "ValueFormats", "Reactor", "PostgresInput", "Doorway", "Catalog", "DuckDBKit", "Columnar", "Base", "Platform",
     ]),
@@ -485,6 +493,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Cluster/GatewayTests", ["Gateway", "Base"]),
     ("Protocols/RPCDoorTests", ["RPCDoor", "Base"]),
     ("App/ComparisonTests", ["Comparison", "SQLSyntax", "Base"]),
+    ("Datasets/RefreshRulesTests", ["RefreshRules", "Catalog", "Base"]),
     ("SQL/ColumnBindingTests", ["ColumnBinding", "Catalog", "Base"]),
     ("SQL/CollationsTests", ["Collations", "SQLSyntax", "Catalog", "Columnar", "Base"]),
     ("App/DropInTests", ["DropIn", "Catalog", "Base"]),

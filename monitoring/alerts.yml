@@ -31,6 +31,13 @@ groups:
         annotations:
           summary: "Dataset {{ $labels.dataset }} of {{ $labels.tenant }} is going stale"
           description: Its READY epochs keep serving. leibrix.datasets has the reason.
+      - alert: LeibrixDatasetOverdue
+        expr: leibrix_dataset_age_seconds > leibrix_dataset_fresh_within_seconds
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Dataset {{ $labels.dataset }} of {{ $labels.tenant }} has had no new rows within its fresh_within"
+          description: Its pipeline may have stopped. leibrix.datasets shows when its rows last changed.
       - alert: LeibrixAnswerMismatch
         expr: '{__name__=~"leibrix_(tenant_)?answer_mismatches_total"} > 0'
         labels: { severity: critical }

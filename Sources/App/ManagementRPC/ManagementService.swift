@@ -2,6 +2,7 @@
 package import Base
 internal import DuckDBKit
 package import RPCDoor
+internal import RefreshRules
 
 package struct ManagementService: RPCService {
     package let name = "leibrix.v1.ManagementService"
@@ -21,6 +22,10 @@ package struct ManagementService: RPCService {
             try call.send([:])
         case "AdmitDataset": try call.send(try DatasetAdmission(request).run(statements))
         case "ListDatasets": try call.send(["datasets": .array(try Self.datasets(request, statements))])
+        case "RefreshDataset":
+            try statements.expect(tenant: request["tenant_id"]?.string ?? "")
+            let rows: [[String?]] = try statements.run(try Self.refresh(request).statement)
+            try call.send(["datasets": .array(rows.map(RefreshReceipt.json(ofTexts:)))])
         case "WatchEpochs": try EpochWatch(request).run(statements, call)
         default:
             try statements.expect(tenant: request["tenant_id"]?.string ?? "")
@@ -37,10 +42,21 @@ package struct ManagementService: RPCService {
             let options = (request["options"]?.members ?? []).map { (name: $0.name, value: sqlString($0.value.string ?? "")) }
             return "CREATE CATALOG " + catalog + CallerStatements.options(options)
         case "DropCatalog": return try "DROP CATALOG " + name(request, "catalog_id")
-        case "RefreshDataset": return try "REFRESH DATASET " + name(request, "dataset_id")
         case "DropDataset": return try "DROP DATASET " + name(request, "dataset_id")
         default: throw LeibrixError(.notSupported, "there is no method \(method)")
         }
+    }
+
+    private static func refresh(_ request: JSON) throws(LeibrixError) -> RefreshRequest {
+        let given: [JSON] = [request["dataset_id"] ?? .null] + (request["dataset_ids"]?.array ?? [])
+        let names: [String] = given.compactMap(\.string).filter { !$0.isEmpty }
+        guard !names.isEmpty else { throw LeibrixError(.invalidValue, "dataset_id is not given") }
+        if let other = request["snapshots"]?.members?.first(where: { !names.contains($0.name) }) {
+            throw LeibrixError(.invalidValue, "snapshots names \"\(other.name)\", which is not refreshed")
+        }
+        return RefreshRequest(
+            names.map { .init($0, snapshot: request["snapshots"]?[$0]?.string) }, isFull: request["full"]?.bool == true,
+            acceptsShrink: request["force"]?.bool == true)
     }
 
     package static func name(_ request: JSON, _ field: String) throws(LeibrixError) -> String {

@@ -9,6 +9,7 @@ internal import Coordination
 package import DatasetEngine
 package import DuckDBKit
 internal import Platform
+internal import RefreshRules
 package import RemoteCalls
 internal import Session
 package import Shards
@@ -104,6 +105,7 @@ package final class DatasetService: DatasetDefinitions {
     {
         let next: NextVersion = try await engine.nextVersion(
             of: key, source: source, options: options, isAlteration: isAlteration, check: check)
+        if next.isUnchanged { return }
         if let shards, next.needsOwnKey { return try await shards.versions.replace(by: next, check: check) }
         try await engine.replaceInPlace(next, check: check)
         await engine.renewTypes(for: next)
@@ -144,10 +146,6 @@ package final class DatasetService: DatasetDefinitions {
         engine.noteFailedImport(tenant: tenant, source: source, dataset: name, error)
     }
 
-    func fileNotice(of name: String) -> LeibrixError? {
-        record(name).flatMap { $0.spec.droppedKeyNotice ?? $0.fileNotice }
-    }
-
     func renameDataset(_ name: String, to new: String) async throws(LeibrixError) {
         if shards != nil {
             try await engine.rebind(key(name), to: new)
@@ -163,6 +161,14 @@ package final class DatasetService: DatasetDefinitions {
 
     func dropConstraint(_ name: String, of dataset: String) async throws(LeibrixError) {
         try await DatasetConstraints(engine).drop(name, of: key(dataset))
+    }
+
+    func addCheck(_ new: DatasetCheck, to dataset: String) async throws(LeibrixError) {
+        try await DatasetConstraints(engine, check: check).add(new, to: key(dataset), in: draft)
+    }
+
+    func dropCheck(_ name: String, of dataset: String) async throws(LeibrixError) {
+        try await DatasetConstraints(engine).dropCheck(name, of: key(dataset), in: draft)
     }
 
     package func comment(on name: String, column: String?, text: String?) async throws(LeibrixError) {
@@ -240,7 +246,53 @@ package final class DatasetService: DatasetDefinitions {
         try await engine.dropDataset(tenant: tenant, name: key(name).name, in: draft)
     }
 
-    package func refreshDataset(_ name: String) async throws(LeibrixError) {
+    func refresh(_ request: RefreshRequest) async throws(LeibrixError) -> [RefreshReceipt] {
+        let (steps, begun) = (RequestedRefresh(engine, check: check), Clock.system.monotonicNanos())
+        let names: [String] = request.targets.map(\.dataset)
+        let keys: [TenantName] = try names.map { (name) throws(LeibrixError) in try key(name) }
+        var snapshots: [TenantName: String] = [:]
+        for case (let key, let snapshot?) in zip(keys, request.targets.map(\.snapshot)) {
+            try await steps.awaitSnapshot(snapshot, of: key)
+            snapshots[key] = snapshot
+        }
+        let before: [[EpochRecord]] = keys.map(steps.readyEpochs)
+        try await steps.prepare(keys, isGroup: request.isExact, acceptsShrink: request.acceptsShrink)
+        var failure: LeibrixError?
+        do throws(LeibrixError) { try await load(request, keys, at: snapshots) } catch { failure = error }
+        // What is left after an error here holds only until the next flip, or the next REFRESH.
+        if request.acceptsShrink { try? await steps.prepare(keys, isGroup: request.isExact, acceptsShrink: false) }
+        if let failure { throw failure }
+        // A migration gives a sharded dataset another key.
+        return try zip(names, before).map { (name, before) throws(LeibrixError) in
+            var receipt: RefreshReceipt = try steps.receipt(of: key(name), before: before)
+            receipt.durationMS = Int64((Clock.system.monotonicNanos() - begun) / 1_000_000)
+            return receipt
+        }
+    }
+
+    private func load(_ request: RefreshRequest, _ keys: [TenantName], at snapshots: [TenantName: String])
+        async throws(LeibrixError)
+    {
+        for key in keys where request.isFull {
+            if cluster == nil {
+                try engine.requireFullRefresh(tenant: tenant, name: key.name)
+            } else {
+                try await engine.requireFullRefreshOfAllCopies(key)
+            }
+        }
+        if request.isExact {
+            try await repeatingIfOvertaken { () async throws(LeibrixError) in
+                try await RequestedRefresh(engine, check: check).publishTogether(keys, at: snapshots)
+            }
+            for key in keys { try await awaitReplicas(of: key) }
+        } else if request.isFull, cluster != nil {
+            try await refreshToCurrentRevision(keys[0])
+        } else {
+            try await refreshFollowingMigration(request.targets[0].dataset)
+        }
+    }
+
+    private func refreshFollowingMigration(_ name: String) async throws(LeibrixError) {
         let key: TenantName = try self.key(name)
         do throws(LeibrixError) { try await refresh(key) } catch {
             guard error.asksForNewVersion, let shards, isSharded(name) else { throw error }
@@ -261,7 +313,9 @@ package final class DatasetService: DatasetDefinitions {
         if let shards, let record = engine.record(key), record.spec.isSharded {
             try await untilStopped { () async throws(LeibrixError) in try await shards.refresh(record) }
         } else {
-            try await refreshOwnCopy(key.name)
+            try await repeatingIfOvertaken { () async throws(LeibrixError) in
+                try await engine.refreshDataset(tenant: tenant, name: key.name, check: check)
+            }
         }
         try await awaitReplicas(of: key)
     }
@@ -282,20 +336,13 @@ package final class DatasetService: DatasetDefinitions {
         }
     }
 
-    func refreshFully(_ name: String) async throws(LeibrixError) {
-        guard cluster != nil else {
-            try engine.requireFullRefresh(tenant: tenant, name: key(name).name)
-            return try await refreshDataset(name)
-        }
-        try await engine.requireFullRefreshOfAllCopies(key(name))
-        try await refreshToCurrentRevision(key(name))
-    }
-
     /// The leader refuses a load that another replica has overtaken.
-    private func refreshOwnCopy(_ name: String, attempts: Int = 5) async throws(LeibrixError) {
-        do throws(LeibrixError) { try await engine.refreshDataset(tenant: tenant, name: name, check: check) } catch {
+    private func repeatingIfOvertaken(attempts: Int = 5, _ load: () async throws(LeibrixError) -> Void)
+        async throws(LeibrixError)
+    {
+        do throws(LeibrixError) { try await load() } catch {
             guard error.code == .serializationFailure, attempts > 1 else { throw error }
-            try await refreshOwnCopy(name, attempts: attempts - 1)
+            try await repeatingIfOvertaken(attempts: attempts - 1, load)
         }
     }
 
@@ -363,7 +410,7 @@ package final class DatasetService: DatasetDefinitions {
     func hasEngine(_ name: String) -> Bool {
         keyIfAny(name).map { engine.hasEngine(tenant: tenant, name: $0.name) } ?? false
     }
-    func hasFallback(_ name: String) -> Bool { record(name)?.spec.fallback ?? false }
+    func hasFallback(_ name: String) -> Bool { record(name)?.spec.servesUnloadedRows ?? false }
 
     func openSource(_ names: [String]) async throws(LeibrixError) -> SourceLease {
         let keys: [String] = try names.map { (name) throws(LeibrixError) in try key(name).name }

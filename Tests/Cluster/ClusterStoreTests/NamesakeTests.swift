@@ -60,7 +60,7 @@ struct NamesakeTests {
         worker.apply(worker.hear([path: record(2)]))
         var flipped = try #require(worker.datasets[name])
         flipped.flippedMicros = 9
-        #expect(worker.proposal(in: [.put(.dataset(flipped)), epoch(2)])?.epochs.map(\.rows) == [2])
+        #expect(worker.proposals(in: [.put(.dataset(flipped)), epoch(2)]).first?.epochs.map(\.rows) == [2])
     }
 
     @Test func tokensOfOneNameNeverRepeat() throws {
@@ -70,7 +70,7 @@ struct NamesakeTests {
             leader.done(try leader.define([.init(path: path, value: record(created), was: nil)], keys))
             let change = try leader.ready(proposal(created), keys, floor: 100)
             leader.done(change)
-            tokens.append(change.token)
+            tokens += change.tokens
             leader.done(try leader.define([.init(path: path, value: nil, was: record(created))], keys))
         }
         #expect(tokens == [100, 101, 102])

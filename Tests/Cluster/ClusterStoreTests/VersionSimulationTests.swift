@@ -110,7 +110,7 @@ private struct Simulation {
             log.append(Dictionary(uniqueKeysWithValues: definitions.map { ($0.path, $0.value) }))
         }
         for definition in definitions { workers[place].store.known[definition.path] = definition.value }
-        if let proposal = workers[place].store.proposal(in: writes) {
+        for proposal in workers[place].store.proposals(in: writes) {
             #expect(proposal.epochs.allSatisfy { $0.rows == proposal.createdMicros })
         }
         if definitions.count == 2 { switches += 1 }

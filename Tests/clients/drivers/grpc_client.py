@@ -99,7 +99,10 @@ def admission():
             break
     assert all(epoch.rows > 0 and epoch.end_ms > epoch.start_ms for epoch in ready.values())
     refused(lambda: manage("AdmitDataset", **{**wrong, "epoch_granularity": {"value": 1, "unit": 4}}), grpc.StatusCode.ALREADY_EXISTS)
-    manage("RefreshDataset", dataset_id="sales")
+    (receipt,) = manage("RefreshDataset", dataset_id="sales").datasets
+    rows = sum(epoch.rows for epoch in ready.values())
+    equal((receipt.dataset, receipt.rows_before, receipt.rows_after, receipt.epochs_changed), ("sales", rows, rows, 0))
+    refused(lambda: manage("RefreshDataset", dataset_ids=["sales", "other"]), grpc.StatusCode.NOT_FOUND)
     # Whoever watches hears of the end, too.
     manage("DropDataset", dataset_id="sales")
     gone = set()

@@ -111,7 +111,7 @@ with postgres() as (source, postgres_options), Server(program, folder) as server
         for line, state in ("2,c,Rome\n", "23505"), (",c,Rome\n", "23502"):
             write(lake, {"shops.csv": SHOPS + line})
             refused(server, "REFRESH DATASET shops", state, "shops_pkey")
-            refused(server, f"CREATE OR REPLACE DATASET shops FROM {files}.shops", state)
+            refused(server, f"CREATE OR REPLACE DATASET shops FROM {files}.shops WHERE true", state)
             equal(count(server, "shops"), 2)
         server.execute(f"CREATE DATASET never (PRIMARY KEY (id)) FROM {files}.shops WITH (fallback = false)")
         refused(server, "REFRESH DATASET never", "23502")

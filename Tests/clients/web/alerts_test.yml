@@ -2,6 +2,17 @@ rule_files: [../../../monitoring/alerts.yml]
 tests:
   - interval: 1m
     input_series:
+      - { series: 'leibrix_dataset_age_seconds{instance="sick"}', values: 0+60x30 }
+      - { series: 'leibrix_dataset_fresh_within_seconds{instance="sick"}', values: 600x30 }
+      - { series: 'leibrix_dataset_age_seconds{instance="well"}', values: 0+60x30 }
+      - { series: 'leibrix_dataset_fresh_within_seconds{instance="well"}', values: 3600x30 }
+      - { series: 'leibrix_dataset_age_seconds{instance="unlimited"}', values: 0+60x30 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{ labels: '{instance="sick"}', value: 1 }]
+  - interval: 1m
+    input_series:
       - { series: 'up{job="leibrix",instance="sick"}', values: 0x30 }
       - { series: 'up{job="leibrix",instance="well"}', values: 1x30 }
       - { series: 'leibrix_datasets_not_ready{instance="sick"}', values: 1x30 }

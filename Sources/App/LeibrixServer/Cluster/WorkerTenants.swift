@@ -152,7 +152,7 @@ package final class WorkerTenants: Sendable {
     /// The process must know the set that was just noted: loading an earlier one now would turn the dataset back.
     func willRefresh(_ dataset: TenantName) {
         store.willRefresh(dataset)
-        if store.isShard(dataset) { sendAssignments() }
+        if store.followsReadySet(dataset) { sendAssignments() }
     }
 
     package func tellAll(_ name: String) { for process in processes { process.tell(name) } }

@@ -247,6 +247,7 @@ package final class ServerParts: Sendable {
         if let cluster {
             datasets.loads = { cluster.mayLoad($0) }
             datasets.readyMark = { cluster.readyMark($0) }
+            datasets.readyEpochs = { cluster.readySet($0)?.epochs }
             datasets.clusterSecret = cluster.secret
             datasets.willRefresh = { cluster.willRefresh($0) }
             datasets.admitEpochs = { (dataset, count) throws(LeibrixError) in

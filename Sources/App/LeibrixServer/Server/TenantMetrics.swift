@@ -27,7 +27,8 @@ struct TenantMetrics: NamedMetrics {
     private static let series = [
         Series(subject: "dataset", suffix: "rows", column: "rows", help: "Rows of its READY epochs."),
         Series(subject: "dataset", suffix: "bytes", column: "bytes", help: "Bytes of its READY epochs."),
-        Series(subject: "dataset", suffix: "age_seconds", column: "refreshed_at", help: "Time since its rows changed."),
+        Series(subject: "dataset", suffix: "age_seconds", column: "changed_at", help: "Time since its rows changed."),
+        Series(subject: "dataset", suffix: "fresh_within_seconds", column: "fresh_within_seconds", help: "Age limit."),
         Series(subject: "dataset", suffix: "failed", column: "reason", help: "Whether its last refresh failed."),
         Series(subject: "source", suffix: "rows", column: "rows", help: "Rows that it has taken."),
         Series(subject: "source", suffix: "failed", column: "error", help: "Whether it has an error."),

@@ -32,7 +32,7 @@ enum CommandLineTool {
         ServeCommand.self, DemoCommand.self, SQLCommand.self, StatusCommand.self, MasterCommand.self, WorkerCommand.self, GatewayCommand.self, ClusterCommand.self,
         BenchCommand.self, CheckConfigCommand.self, BackupCommand.self,
         VerifyCommand.self, RestoreCommand.self, GenerateCommand.self, VersionCommand.self,
-        SetPasswordCommand.self, ResumeCommand.self,
+        SetPasswordCommand.self, ResumeCommand.self, RefreshCommand.self,
     ]
 
     /// Commands that others of these start.

@@ -141,22 +141,25 @@ struct WorkerRecords: Sendable {
         return current.createdMicros == record.createdMicros && current.spec.access.version > record.spec.access.version
     }
 
-    /// The set that a flip would make READY.
-    func proposal(in writes: [ControlWrite]) -> LeaderRequest.Proposal? {
+    /// The sets that a flip would make READY.
+    func proposals(in writes: [ControlWrite]) -> [LeaderRequest.Proposal] {
+        var (proposals, next): ([LeaderRequest.Proposal], WorkerRecords) = ([], self)
         for case .put(.dataset(let record)) in writes where record.flippedMicros != nil {
             let key = record.spec.key
             let old = datasets[key]
             // An eviction is this worker's own matter, and may be of a set that is no longer the newest.
             let hasEpochs = writes.contains {
-                if case .put(.epoch(let epoch)) = $0 { epoch.state == .ready && epoch.eviction == nil } else { false }
+                guard case .put(.epoch(let epoch)) = $0 else { return false }
+                return epoch.datasetKey == key && epoch.state == .ready && epoch.eviction == nil
             }
             guard hasEpochs || old?.sourceMark != record.sourceMark || old?.flippedMicros != record.flippedMicros else { continue }
-            var next = self
-            next.apply(writes)
-            return LeaderRequest.Proposal(
-                dataset: key, createdMicros: record.createdMicros, mark: record.sourceMark, epochs: next.ready(key), known: begun[key] ?? 0)
+            if proposals.isEmpty { next.apply(writes) }
+            proposals.append(
+                LeaderRequest.Proposal(
+                    dataset: key, createdMicros: record.createdMicros, mark: record.sourceMark, epochs: next.ready(key),
+                    known: begun[key] ?? 0))
         }
-        return nil
+        return proposals
     }
 
     /// The leader's answer may come after the news of a later set, or of the dataset's end.

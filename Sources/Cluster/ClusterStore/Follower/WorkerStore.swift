@@ -147,15 +147,15 @@ public final class WorkerStore: ControlStore, ClusterMember {
             return (reconciled, state.definitions(in: reconciled))
         }
         if !definitions.isEmpty { try define(definitions) }
-        if let proposal = state.withLock({ $0.proposal(in: writes) }) {
-            guard mayLoad(proposal.dataset) else {
+        if case let proposals = state.withLock({ $0.proposals(in: writes) }), !proposals.isEmpty {
+            for proposal in proposals where !mayLoad(proposal.dataset) {
                 throw LeibrixError(
                     .notReady, "dataset \"\(proposal.dataset.name)\" went to other workers while it loaded", hint: "Run the statement again.")
             }
-            let answer = try tie.ask(.ready(proposal))
+            let answer = try tie.ask(.ready(proposals))
             state.withLock { state in
                 state.ownRevision = max(state.ownRevision, answer.revision)
-                state.accepted(proposal, token: answer.token)
+                for (proposal, token) in zip(proposals, answer.tokens) { state.accepted(proposal, token: token) }
             }
         }
         let revision = try local.commit(writes)
@@ -210,7 +210,10 @@ public final class WorkerStore: ControlStore, ClusterMember {
         }
     }
 
-    public func isShard(_ dataset: TenantName) -> Bool { state.withLock { $0.datasets[dataset]?.spec.isShard == true } }
+    /// Whether its loads may aim at the READY set's snapshot, and not at the source's newest.
+    package func followsReadySet(_ dataset: TenantName) -> Bool {
+        state.withLock { $0.datasets[dataset].map { $0.spec.isShard || !$0.spec.quality.refreshGroup.isEmpty } == true }
+    }
 
     /// Notes what is READY before a dataset's source is asked.
     public func willRefresh(_ dataset: TenantName) { state.withLock { $0.begun[dataset] = $0.sets[dataset]?.token ?? 0 } }

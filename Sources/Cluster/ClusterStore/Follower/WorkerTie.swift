@@ -95,7 +95,7 @@ final class WorkerTie: Sendable {
 
     /// Asks the leader, whoever it is by then, and waits. Throws its answer where it refuses, and `notReady` when none answers: then nothing was
     /// changed. Blocks.
-    func ask(_ request: LeaderRequest) throws(LeibrixError) -> (token: Int64, revision: Int64) {
+    func ask(_ request: LeaderRequest) throws(LeibrixError) -> (tokens: [Int64], revision: Int64) {
         let (lease, number) = state.withLock { state in
             state.requests += 1
             return (state.lease, state.requests)

@@ -183,11 +183,11 @@ final class Leader: Sendable {
             if let refusal = state.withLock({ $0.refusals[worker] }) { throw refusal }
             switch LeaderRequest(request.value) {
             case .define(let definitions): return try records.define(definitions, keys)
-            case .ready(let proposal): return try records.ready(proposal, keys, floor: store.fence, from: worker)
+            case .ready(let proposals): return try records.ready(all: proposals, keys, floor: store.fence, from: worker)
             case nil: throw LeibrixError(.protocolViolation, "the request cannot be read", hint: "Bring all masters and workers to one version.")
             }
         }
-        let answer = LeaderAnswer(decided.map(\.token))
+        let answer = LeaderAnswer(decided.map(\.tokens))
         let key = keys.answers + request.key.dropFirst(keys.requests.count)
         let change = (try? decided.get()) ?? LeaderRecords.Change()
         do throws(LeibrixError) {

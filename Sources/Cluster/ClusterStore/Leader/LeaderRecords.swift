@@ -22,8 +22,8 @@ struct LeaderRecords: Sendable {
         fileprivate var values: [String: String?] = [:]
         fileprivate var sets: [TenantName: EpochSet?] = [:]
         fileprivate var placements: [TenantName: SpreadPlacement?] = [:]
-        /// Of the READY set that the answer tells of.
-        var token: Int64 = 0
+        /// Of the READY sets that the answer tells of.
+        var tokens: [Int64] = []
     }
 
     init() {}
@@ -134,6 +134,20 @@ struct LeaderRecords: Sendable {
             hint: "Drop one, or ask an administrator to raise max_datasets.")
     }
 
+    /// Sets of different datasets, in one change. Throws if any is refused.
+    func ready(all proposals: [LeaderRequest.Proposal], _ keys: ClusterKeys, floor: Int64, from worker: String)
+        throws(LeibrixError) -> Change
+    {
+        var all = Change()
+        for proposal in proposals {
+            let change: Change = try ready(proposal, keys, floor: floor, from: worker)
+            all.operations += change.operations
+            all.tokens += change.tokens
+            all.sets.merge(change.sets) { $1 }
+        }
+        return all
+    }
+
     /// `floor`: what every new token is above.
     func ready(
         _ proposal: LeaderRequest.Proposal, _ keys: ClusterKeys, floor: Int64, from worker: String? = nil
@@ -146,7 +160,7 @@ struct LeaderRecords: Sendable {
         var change = Change()
         switch ReadyRule.decide(old?.ready, proposed: proposal.mark, rows: rows, known: proposal.known) {
         case .copy(let token):
-            change.token = token
+            change.tokens = [token]
             if record.spec.isSpread, let old, case let set = old.sized(by: proposal.epochs), set != old {
                 change.sets[proposal.dataset] = set
                 change.operations = [.put(keys.set(proposal.dataset), set.text)]
@@ -160,7 +174,7 @@ struct LeaderRecords: Sendable {
             set.worker = worker
             set.epochs = proposal.epochs
             if record.spec.isSpread, let old { set = set.sized(by: old.epochs) }
-            change.token = set.token
+            change.tokens = [set.token]
             change.sets[proposal.dataset] = set
             change.operations = [.put(keys.set(proposal.dataset), set.text)]
             if let key = record.spec.wholeKey, !record.spec.isSpread, var whole = whole(key, of: record.spec, with: set)

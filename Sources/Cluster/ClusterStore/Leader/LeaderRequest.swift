@@ -23,23 +23,27 @@ enum LeaderRequest: Sendable {
         var epochs: [EpochRecord]
         /// The READY set that the worker knew before it asked the source.
         var known: Int64
+
+        var json: JSON {
+            [
+                "tenant": .string(dataset.tenant), "dataset": .string(dataset.name), "created": .integer(createdMicros),
+                "mark": .optional(mark), "known": .integer(known), "epochs": .array(epochs.map(\.json)),
+            ]
+        }
     }
 
     case define([Definition])
-    case ready(Proposal)
+    /// All become READY, or none.
+    case ready([Proposal])
 
     var text: String {
         let json: JSON =
             switch self {
             case .define(let definitions):
                 ["define": .array(definitions.map { ["path": .string($0.path), "value": .optional($0.value), "was": .optional($0.was)] })]
-            case .ready(let proposal):
-                [
-                    "ready": [
-                        "tenant": .string(proposal.dataset.tenant), "dataset": .string(proposal.dataset.name), "created": .integer(proposal.createdMicros),
-                        "mark": .optional(proposal.mark), "known": .integer(proposal.known), "epochs": .array(proposal.epochs.map(\.json)),
-                    ]
-                ]
+            case .ready(let proposals) where proposals.count == 1: ["ready": proposals[0].json]
+            // A leader of the previous release refuses this form, and never takes a part of it.
+            case .ready(let proposals): ["ready_together": .array(proposals.map(\.json))]
             }
         return json.text()
     }
@@ -52,26 +56,35 @@ enum LeaderRequest: Sendable {
                 items.compactMap { item in
                     item["path"]?.string.map { Definition(path: $0, value: item["value"]?.string, was: item["was"]?.string) }
                 })
-        } else if let ready = json["ready"], let tenant = ready["tenant"]?.string, let dataset = ready["dataset"]?.string,
-            let created = ready["created"]?.integer, let known = ready["known"]?.integer, let epochs = ready["epochs"]?.array
-        {
-            self = .ready(
-                Proposal(
-                    dataset: TenantName(tenant, dataset), createdMicros: created, mark: ready["mark"]?.string, epochs: epochs.compactMap { EpochRecord(json: $0) },
-                    known: known))
         } else {
-            return nil
+            let items: [JSON] = json["ready"].map { [$0] } ?? json["ready_together"]?.array ?? []
+            let proposals: [Proposal] = items.compactMap { Proposal(json: $0) }
+            guard !items.isEmpty, proposals.count == items.count else { return nil }
+            self = .ready(proposals)
         }
     }
 }
 
-/// Done, with the token of the READY set where one was proposed; or why not.
+extension LeaderRequest.Proposal {
+    fileprivate init?(json: JSON) {
+        guard let tenant = json["tenant"]?.string, let dataset = json["dataset"]?.string,
+            let created = json["created"]?.integer, let known = json["known"]?.integer,
+            let epochs = json["epochs"]?.array
+        else { return nil }
+        self.init(
+            dataset: TenantName(tenant, dataset), createdMicros: created, mark: json["mark"]?.string,
+            epochs: epochs.compactMap { EpochRecord(json: $0) }, known: known)
+    }
+}
+
+/// Done, with the token of each READY set that was proposed; or why not.
 struct LeaderAnswer: Sendable {
-    var result: Result<Int64, LeibrixError>
+    var result: Result<[Int64], LeibrixError>
 
     var text: String {
         switch result {
-        case .success(let token): (["token": .integer(token)] as JSON).text()
+        case .success(let tokens):
+            (["token": .integer(tokens.first ?? 0), "tokens": .array(tokens.map { .integer($0) })] as JSON).text()
         case .failure(let error):
             ([
                 "code": .string(error.code.rawValue), "message": .string(error.message), "detail": .optional(error.detail), "hint": .optional(error.hint),
@@ -79,12 +92,12 @@ struct LeaderAnswer: Sendable {
         }
     }
 
-    init(_ result: Result<Int64, LeibrixError>) { self.result = result }
+    init(_ result: Result<[Int64], LeibrixError>) { self.result = result }
 
     init(_ text: String) {
         let json = (try? JSON.parse(text)) ?? .null
         if let token = json["token"]?.integer {
-            result = .success(token)
+            result = .success(json["tokens"]?.array?.compactMap(\.integer) ?? [token])
         } else {
             result = .failure(
                 LeibrixError(

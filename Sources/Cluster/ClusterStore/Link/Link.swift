@@ -141,6 +141,6 @@ public final class Link: @unchecked Sendable {
     public func answer(_ deadline: UInt64 = .max) async throws(LeibrixError) -> JSON {
         let bytes = try await receive(deadline)
         if let value = try JSON.parse(utf8: bytes)["value"] { return value }
-        return .integer(try LeaderAnswer(String(decoding: bytes, as: UTF8.self)).result.get())
+        return .integer(try LeaderAnswer(String(decoding: bytes, as: UTF8.self)).result.get().first ?? 0)
     }
 }

@@ -43,7 +43,7 @@ struct IcebergAdapter: SourceAdapter {
     func poll(_ table: [String], again mark: String, newest: SourcePoll, _ connection: Connection) throws(LeibrixError) -> SourcePoll? {
         let location = IcebergVersion.location(inMark: mark)
         return try LoaderFiles(catalog, lakes, connection).file(location) != nil
-            ? SourcePoll(mark: mark, snapshotID: newest.snapshotID, location: location) : nil
+            ? SourcePoll(mark: mark, snapshotID: IcebergVersion.snapshot(inMark: mark), location: location) : nil
     }
 
     func explained(_ error: LeibrixError, _ table: [String], _ connection: Connection) -> LeibrixError {

@@ -19,6 +19,12 @@ struct IcebergVersion {
     /// A pinned snapshot is the same in whichever file.
     func mark(pinned: String?) -> String { location + (pinned.map { "@" + $0 } ?? stamp) }
 
+    /// The one that was pinned.
+    static func snapshot(inMark mark: String) -> String? {
+        let rest: Substring = mark.dropFirst(location(inMark: mark).count)
+        return rest.hasPrefix("@") && rest.count > 1 ? String(rest.dropFirst()) : nil
+    }
+
     static func location(inMark mark: String) -> String {
         String(mark.dropLast(mark.fileName.drop { $0 != "#" && $0 != "@" }.count))
     }

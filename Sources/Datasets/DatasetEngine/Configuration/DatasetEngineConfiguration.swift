@@ -63,6 +63,8 @@ public struct DatasetEngineConfiguration: Sendable {
     public var faultPoint: String?
     /// Set inside a loader.
     var lakes: LakeContext?
+    /// In a cluster: the epochs of the set that is READY there. Blocks.
+    package var readyEpochs: @Sendable (_ dataset: TenantName) -> [EpochRecord]? = { _ in nil }
 
     public init(
         dataDirectory: String, extensionDirectory: String, loaderThreads: Int = 2, loaderMemoryBytes: Int = 1 << 30,

@@ -109,4 +109,7 @@ public enum DatasetLimits {
     static let sharesMax: Int = 16
     /// How many of a Parquet folder's newest files are left out to find the state that another worker has read.
     static let laterFilesMax: Int = 64
+    /// How long a refresh waits for the snapshot that it names, and how often it asks.
+    static let snapshotWaitMS: Int64 = 300_000
+    static let snapshotPollMS: Int = 500
 }

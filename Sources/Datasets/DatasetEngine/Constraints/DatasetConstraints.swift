@@ -3,7 +3,7 @@ package import Catalog
 internal import Platform
 internal import ProcessLink
 
-/// Adds and drops the keys of datasets. `check` is polled while a load or a source is waited for, and ends the call by
+/// Adds and drops the keys and checks of datasets. `check` is polled while a load or a source is waited for, and ends the call by
 /// throwing.
 package struct DatasetConstraints: Sendable {
     private let engine: DatasetEngine
@@ -31,6 +31,31 @@ package struct DatasetConstraints: Sendable {
             _ = try engine.requireDataset(key, generation: dataset.generation)
             try spec.add(constraint)
         }
+    }
+
+    /// Throws `constraint` for rows that violate it. If a refresh brings others before the commit, the next load
+    /// checks all epochs.
+    package func add(_ new: DatasetCheck, to key: TenantName, in draft: DefinitionDraft?) async throws(LeibrixError) {
+        let found: DatasetRecord = try engine.requireRecord(key, in: draft)
+        var record: DatasetRecord = found
+        try record.spec.add(new)
+        record.spec.quality.checks = [new]
+        if record.columns.isEmpty { record.columns = record.spec.checkedColumns?.columns ?? record.knownColumns }
+        // A dataset without rows gets them from a load that runs the check.
+        let dataset: DatasetState? = (try? engine.requireDataset(key)).flatMap { $0.record.id == found.id ? $0 : nil }
+        let hasRows: Bool = dataset?.published != nil || dataset != nil && engine.configuration.readyMark(key) != nil
+        if let violation = try await violation("check_rows", of: record, among: hasRows ? dataset : nil) {
+            throw violation
+        }
+        let change = DefinitionChange.alter(found) { (record, _) throws(LeibrixError) in try record.spec.add(new) }
+        try await engine.stage(change, of: key.tenant, in: draft)
+    }
+
+    package func dropCheck(_ name: String, of key: TenantName, in draft: DefinitionDraft?) async throws(LeibrixError) {
+        let change = DefinitionChange.alter(try engine.requireRecord(key, in: draft)) { record, _ in
+            record.spec.quality.checks.removeAll { $0.name == name }
+        }
+        try await engine.stage(change, of: key.tenant, in: draft)
     }
 
     package func drop(_ name: String, of key: TenantName) async throws(LeibrixError) {
@@ -82,18 +107,29 @@ package struct DatasetConstraints: Sendable {
     }
 
     private func validate(_ primaryKey: DatasetConstraint, of dataset: DatasetState) async throws(LeibrixError) {
-        let key = dataset.spec.key
-        defer { withExtendedLifetime(dataset) {} }
         var record = dataset.record
         try record.spec.add(primaryKey)
-        let isHeld =
-            dataset.published != nil && !record.isOutdated && record.spec.sharding == nil
-            && dataset.ready.allSatisfy { $0.eviction == nil }
-        let paths = dataset.ready.flatMap(\.segments).map { "\(engine.configuration.dataDirectory)/\($0.path)" }
-        let catalog = try engine.requireCatalog(record.spec.catalog)
-        if !isHeld { try engine.configuration.check(catalog) }
+        guard var error = try await violation("check_key", of: record, among: dataset) else { return }
+        error.hint = "Correct the source's rows and refresh the dataset, or choose other columns."
+        throw error
+    }
+
+    /// Has a loader validate the constraints of `record`: in the dataset's segments where those have all its rows,
+    /// otherwise at the source. Without a `dataset` it reads no rows.
+    private func violation(_ action: String, of record: DatasetRecord, among dataset: DatasetState?)
+        async throws(LeibrixError) -> LeibrixError?
+    {
+        defer { withExtendedLifetime(dataset) {} }
+        let (key, epochs): (TenantName, [EpochRecord]) = (record.spec.key, dataset?.ready ?? [])
+        let isHeld: Bool =
+            dataset == nil
+            || dataset?.published != nil && !record.isOutdated && record.spec.sharding == nil
+                && epochs.allSatisfy { $0.eviction == nil }
+        let paths = epochs.flatMap(\.segments).map { "\(engine.configuration.dataDirectory)/\($0.path)" }
+        let catalog: CatalogSpec? = isHeld ? nil : try engine.requireCatalog(record.spec.catalog)
+        if let catalog { try engine.configuration.check(catalog) }
         let request: JSON = [
-            "do": "check_key", "catalog": catalog.json, "dataset": record.json,
+            "do": .string(action), "catalog": catalog?.json ?? .null, "dataset": record.json,
             "segments": isHeld ? JSON(names: paths) : .null,
         ]
         let answer = try await engine.loader.call(check: check) { [engine] (call) throws(LeibrixError) in
@@ -101,10 +137,7 @@ package struct DatasetConstraints: Sendable {
                 try call.ask(worker, request)
             }
         }
-        guard let violation = answer["violation"], !violation.isNull else { return }
-        var error = LeibrixError(message: violation)
-        error.hint = "Correct the source's rows and refresh the dataset, or choose other columns."
-        throw error
+        return answer["violation"].flatMap { $0.isNull ? nil : LeibrixError(message: $0) }
     }
 }
 
@@ -125,12 +158,22 @@ extension RefreshRun {
             }
             guard let violation else { return }
             if spec.constraints.contains(current) { throw violation }
-            spec.dropConstraint(named: current.name)
-            spec.sourceSchema?.droppedKeyReason = violation.message
+            spec.dropImportedKey(because: violation.message)
             if plan.replacement == nil { try engine.save(spec) } else { plan.replacement = spec }
             Log.warning(
                 "dataset.key_dropped", .text("tenant", key.tenant), .text("dataset", key.name),
                 .text("reason", violation.message))
+        }
+    }
+
+    /// After the flip of a load in which the imported key holds again. If this fails, the next load tries.
+    func restoreImportedKey() {
+        try? engine.committing { () throws(LeibrixError) in
+            let spec: DatasetSpec = try engine.requireDataset(key, generation: generation).spec
+            guard spec.sourceSchema?.droppedKey != nil else { return }
+            try engine.save(spec.withImportedKey)
+            engine.announceDescriptions(of: key.tenant)
+            Log.info("dataset.key_restored", .text("tenant", key.tenant), .text("dataset", key.name))
         }
     }
 }

@@ -20,8 +20,7 @@ struct PrimaryKeyCheck {
     {
         try key.requireColumns(in: columns)
         (self.key, self.columns, self.service) = (key.resolved(in: columns) ?? key, columns, service)
-        // A shard is named after its dataset.
-        dataset = DatasetName(key: (spec.wholeKey ?? spec.key).name)
+        dataset = spec.wholeName
     }
 
     /// `paths` are those of segment files. They are read in an instance of its own, which may spill to disk.
@@ -52,10 +51,7 @@ struct PrimaryKeyCheck {
     func violation(atSourceOf plan: LoadPlan, _ spec: DatasetSpec, _ connection: Connection) throws(LeibrixError)
         -> LeibrixError?
     {
-        var (plan, whole) = (plan, spec)
-        whole.sharding = nil
-        plan.keys = try EpochKeys(spec: whole, filter: plan.keys.filter, columns: plan.table.columns)
-        return try violation(in: "(\(try plan.wholeQuery()))", connection)
+        try violation(in: plan.unshardedRelation(of: spec), connection)
     }
 
     private func violation(in relation: String, _ connection: Connection) throws(LeibrixError) -> LeibrixError? {
@@ -81,30 +77,49 @@ struct PrimaryKeyCheck {
     }
 }
 
+extension LoadPlan {
+    /// A FROM item with all rows that the dataset takes from the plan's snapshot, those of other shards included.
+    func unshardedRelation(of spec: DatasetSpec) throws(LeibrixError) -> String {
+        var (plan, whole) = (self, spec)
+        whole.sharding = nil
+        plan.keys = try EpochKeys(spec: whole, filter: keys.filter, columns: table.columns)
+        return "(\(try plan.wholeQuery()))"
+    }
+}
+
 extension LoaderService {
     /// For ALTER DATASET. Without `segments`, the source's newest snapshot is read.
     func checkPrimaryKey(_ request: JSON) throws(LeibrixError) -> JSON {
-        guard let record = request["dataset"].flatMap({ DatasetRecord(json: $0) }), let key = record.spec.primaryKey,
-            let catalog = request["catalog"].flatMap({ CatalogSpec(json: $0) })
+        guard let record = request["dataset"].flatMap({ DatasetRecord(json: $0) }), let key = record.spec.primaryKey
         else { throw Self.unknown(request) }
         if let paths = request["segments"]?.names {
             let check = try PrimaryKeyCheck(key, of: record.spec, columns: record.columns, self)
             return ["violation": try check.violation(inSegments: paths)?.asMessage ?? .null]
         }
+        return try violationAtSource(of: record, request) { (plan, connection) throws(LeibrixError) in
+            try PrimaryKeyCheck(key, of: record.spec, columns: plan.columns, self)
+                .violation(atSourceOf: plan, record.spec, connection)
+        }
+    }
+
+    /// Answers with what `find` says of a plan for all rows of the source's newest snapshot.
+    func violationAtSource(
+        of record: DatasetRecord, _ request: JSON, _ find: (LoadPlan, Connection) throws(LeibrixError) -> LeibrixError?
+    ) throws(LeibrixError) -> JSON {
+        guard let catalog = request["catalog"].flatMap({ CatalogSpec(json: $0) }) else { throw Self.unknown(request) }
         let (adapter, table) = (
             SourceAdapters.make(catalog, configuration, for: record.spec), Array(record.spec.source.dropFirst())
         )
         let connection = try database.connect(for: adapter, table: table)
         begin(connection)
         do throws(LeibrixError) {
-            let poll = try adapter.poll(table, pinned: record.spec.snapshot, connection)
+            let poll = try adapter.poll(table, pinned: pin(of: record.spec, adapter, connection), connection)
             if adapter.readsInTransaction { try connection.execute("BEGIN TRANSACTION READ ONLY") }
             let nowMS = configuration.clock.wallMicros() / 1_000
             let found = try adapter.readable(table, poll, for: record, nowMS: nowMS, connection)
             let plan = try LoadPlanner(record: record, ready: [], nowMS: nowMS, reloadsAll: true).plan(
                 found, connection)
-            let check = try PrimaryKeyCheck(key, of: record.spec, columns: plan.columns, self)
-            let violation = try check.violation(atSourceOf: plan, record.spec, connection)
+            let violation: LeibrixError? = try find(plan, connection)
             if adapter.readsInTransaction { try connection.execute("COMMIT") }
             return ["violation": violation?.asMessage ?? .null]
         } catch {

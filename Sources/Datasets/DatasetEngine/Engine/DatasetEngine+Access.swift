@@ -21,18 +21,18 @@ extension DatasetEngine {
             "grants", tenant,
             [
                 .init("role", .varchar), .init("by_default", .boolean), .init("granted", .boolean),
-                .init("columns", names),
+                .init("columns", names), .init("refresh", .boolean),
             ]
         ) { access in
             let exceptions: Set<String>? = access.defaultGrant?.exceptions
             let roles: Set<String> = Set(access.grants.map(\.grantee) + [PrivilegeGrant.everybody])
-            return roles.union(exceptions ?? []).sorted().map { role -> [Value] in
+            return roles.union(exceptions ?? []).union(access.refreshers).sorted().map { role -> [Value] in
                 let granted: ColumnSet = access.columns(grantedTo: role)
                 let names: [String]? = granted == .nothing ? nil : granted.names
                 let columns: Value = names.map { .list($0.map { .string($0) }) } ?? .null
                 return [
                     .string(role), .boolean(exceptions?.contains(role) == false), .boolean(granted != .nothing),
-                    columns,
+                    columns, .boolean(access.refreshers.contains(role)),
                 ]
             }
         }

@@ -201,14 +201,18 @@ extension DatasetEngine {
                 // A violated key's detail has a row's values, and whoever names the dataset gets this error.
                 detail: dataset.failure?.code == .constraint ? nil : dataset.failure?.detail,
                 hint: "SHOW EPOCHS FROM \(dataset.spec.qualifiedName) and leibrix.loads tell how far it is.")
-            return .notReady(error, fallback: dataset.spec.fallback)
+            return .notReady(error, fallback: dataset.spec.servesUnloadedRows)
         }
     }
 
     /// The dataset that a refresh began for. Throws `cancelled` when it was dropped, whatever has its name now.
     func requireDataset(_ key: TenantName, generation: Int64) throws(LeibrixError) -> DatasetState {
         if let dataset = state.withLock({ $0.datasets[key] }), dataset.generation == generation { return dataset }
-        throw LeibrixError(.cancelled, "dataset \"\(key.name)\" was dropped while it loaded")
+        throw Self.dropped(key)
+    }
+
+    static func dropped(_ key: TenantName) -> LeibrixError {
+        LeibrixError(.cancelled, "dataset \"\(key.name)\" was dropped while it loaded")
     }
 
     func requireDataset(_ key: TenantName) throws(LeibrixError) -> DatasetState {

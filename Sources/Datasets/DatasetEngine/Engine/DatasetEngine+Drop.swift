@@ -70,6 +70,7 @@ extension DatasetEngine {
                     if Self.retire(version, epoch, "its dataset was dropped", &state) { unpinned.append(version) }
                 }
                 change(&state)
+                staleness.renew(state)
             }
             announceDescriptions(of: tenant)
         }

@@ -68,7 +68,13 @@ extension DatasetEngine {
 
     /// Asks the source of a dataset that is to be held here whether there is something newer.
     public func catchUp(_ key: TenantName) {
-        let isIdle = state.withLock { $0.datasets[key].map { !$0.lane.isRunning && $0.failure == nil } ?? false }
+        let isIdle = state.withLock { state in
+            // A failed load is tried again by itself, unless it was a joint one that somebody had asked for.
+            state.datasets[key].map {
+                !$0.lane.isRunning && ($0.failure == nil || $0.isInGroup && $0.schedule.failures == 0)
+            }
+                ?? false
+        }
         if isIdle, configuration.loads(key) { request(key, isForced: false, waiter: nil) }
     }
 

@@ -16,13 +16,13 @@ extension DatasetEngine {
         releaseEarlierShards()
         renewBudget(onlyIfDue: true)
         rebalance()
-        state.withLock { hasFailures.store($0.datasets.values.contains { $0.failure != nil }, ordering: .relaxed) }
+        state.withLock { staleness.renew($0) }
         let now = steadyMS
         let (due, near) = state.withLock { state -> ([DatasetSpec], [DatasetSpec]) in
             let due = state.isStopping ? [] : state.datasets.values.filter { !$0.lane.isRunning && $0.schedule.isDue(now) && !$0.spec.isSharded }.map(\.spec)
             guard !due.isEmpty else { return ([], []) }
             let near: [DatasetState] = state.datasets.values.filter { [catalogs = state.catalogs] dataset in
-                !dataset.lane.isRunning && dataset.spec.snapshot == nil
+                !dataset.lane.isRunning && dataset.spec.snapshot == nil && dataset.spec.selection.ref == nil
                     && dataset.schedule.isNearlyDue(
                         now, isOfPostgres: catalogs[dataset.spec.catalog]?.type == .postgres)
             }
@@ -38,7 +38,9 @@ extension DatasetEngine {
                 pollTogether(specs[start...].prefix(most), catalog)
             }
         }
-        for key in alone { request(key, isForced: false, waiter: nil) }
+        for spec in due where alone.contains(spec.key) {
+            request(spec.key, isForced: false, isPeriodic: spec.refreshMS != nil, waiter: nil)
+        }
         loader.tidy()
     }
 
@@ -93,20 +95,33 @@ extension DatasetEngine {
         try await update(key) { $0.reloaded() }
     }
 
-    func request(_ key: TenantName, isForced: Bool, waiter: RefreshLane.Waiter?) {
+    func request(_ key: TenantName, isForced: Bool, isPeriodic: Bool = false, waiter: RefreshLane.Waiter?) {
         guard configuration.loads(key), record(key)?.spec.isSharded != true else {
-            waiter?(.failure(LeibrixError(.notReady, "dataset \"\(key.name)\" is held by other workers now", hint: "Connect again, and run the statement there.")))
+            waiter?(.failure(Self.heldElsewhere(key)))
             return
         }
+        if !isPeriodic, let joint = JointRefresh(following: key, in: self, finish: waiter) { return joint.start() }
         let begun = state.withLock { state -> (starts: Bool, generation: Int64)? in
             guard !state.isStopping, let starts = state.datasets[key]?.lane.request(isForced: isForced, waiter: waiter) else { return nil }
             return (starts, state.datasets[key]?.generation ?? 0)
         }
         guard let begun else {
-            waiter?(.failure(LeibrixError(.undefinedDataset, "dataset \"\(key.name)\" was dropped, or the server is stopping", hint: "SHOW DATASETS lists those there are.")))
+            waiter?(.failure(Self.unavailable(key)))
             return
         }
         if begun.starts { startRefresh(key, begun.generation, isForced: isForced) }
+    }
+
+    static func heldElsewhere(_ key: TenantName) -> LeibrixError {
+        LeibrixError(
+            .notReady, "dataset \"\(key.name)\" is held by other workers now",
+            hint: "Connect again, and run the statement there.")
+    }
+
+    static func unavailable(_ key: TenantName) -> LeibrixError {
+        LeibrixError(
+            .undefinedDataset, "dataset \"\(key.name)\" was dropped, or the server is stopping",
+            hint: "SHOW DATASETS lists those there are.")
     }
 
     private func startRefresh(_ key: TenantName, _ generation: Int64, isForced: Bool) {
@@ -170,7 +185,7 @@ extension DatasetEngine {
     /// failure nor postpones the next poll.
     func ended(
         _ key: TenantName, _ generation: Int64, _ result: Result<Void, LeibrixError>, keepsSnapshot: Bool = false,
-        hasLoaded: Bool = false
+        hasLoaded: Bool = false, isRetried: Bool = true
     ) {
         let now = steadyMS
         let result: Result<Void, LeibrixError> = result.mapError { error in
@@ -191,11 +206,9 @@ extension DatasetEngine {
             case .failure(let error):
                 dataset.hasOnlyFailedReplacement = dataset.replacement != nil && dataset.staleSinceMicros == nil
                 dataset.failure = error
-                hasFailures.store(true, ordering: .relaxed)
                 // A table that is being made again is looked for at each period.
-                if error.code == .undefinedSourceTable, dataset.spec.onSchemaChange == .follow,
-                    dataset.spec.refreshMS != nil
-                {
+                let isAwaited: Bool = error.code == .undefinedSourceTable && dataset.spec.onSchemaChange == .follow
+                if !isRetried || isAwaited && dataset.spec.refreshMS != nil {
                     dataset.schedule.succeeded(now)
                 } else {
                     dataset.schedule.failed(now, jitter: jitter, loadMS: hasLoaded ? dataset.loadMS : 0)
@@ -205,6 +218,7 @@ extension DatasetEngine {
             let wasResuming: Bool = dataset.isResuming
             if !keepsSnapshot { dataset.isResuming = false }
             state.datasets[key] = dataset
+            staleness.note(dataset)
             if wasResuming {
                 hasResuming.store(state.datasets.values.contains(where: \.isResuming), ordering: .relaxed)
             }

@@ -70,7 +70,7 @@ extension DatasetEngine {
             guard let dataset = state.datasets[key], dataset.isResuming else { return nil }
             let since: Int64 = dataset.confirmedMicros ?? dataset.record.flippedMicros ?? now
             return StaleDataset(
-                spec: dataset.spec, sinceMicros: since, ageSeconds: max(now - since, 0) / 1_000_000,
+                dataset.spec, sinceMicros: since, nowMicros: now,
                 failure: LeibrixError(.notReady, "The tenant has resumed, and the statement could wait no longer."))
         }
     }

@@ -3,6 +3,7 @@ public import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import Platform
+internal import RefreshRules
 
 extension DatasetEngine {
     /// leibrix.catalogs, leibrix.datasets, leibrix.epochs and leibrix.loads, of one tenant or of all.
@@ -37,17 +38,19 @@ extension DatasetEngine {
             .init("refreshed_at", .timestampTZ), .init("reason", .varchar), .init("reread", .boolean), .init("shard_by", .varchar), .init("shards", .bigInt),
             .init("dialect", .varchar), .init("on_limit", .varchar), .init("spread", .varchar),
             .init("stale_since", .timestampTZ), .init("dataset_id", .bigInt), .init("version", .bigInt),
-            .init("on_schema_change", .varchar), .init("polls", .bigInt),
+            .init("on_schema_change", .varchar), .init("polls", .bigInt), .init("changed_at", .timestampTZ),
+            .init("fresh_within_seconds", .bigInt),
         ]
         return SystemTable(schema: "leibrix", name: "datasets", columns: columns) { [self] () throws(LeibrixError) in
             let found = shown {
                 $0.datasets.values.filter { (tenant == nil || $0.spec.tenant == tenant) && $0.spec.isNamed }
             }
-            return found.sorted { ($0.spec.tenant, $0.spec.name) < ($1.spec.tenant, $1.spec.name) }.map(Self.row)
+            let sorted = found.sorted { ($0.spec.tenant, $0.spec.name) < ($1.spec.tenant, $1.spec.name) }
+            return sorted.map { Self.row($0, nowMicros: nowMicros) }
         }
     }
 
-    private static func row(_ dataset: DatasetState) -> [Value] {
+    private static func row(_ dataset: DatasetState, nowMicros: Int64) -> [Value] {
         let ready = dataset.ready + dataset.shardedEpochs
         let spec = dataset.spec
         let state: EpochState = dataset.published != nil ? .ready : dataset.failure != nil ? .failed : .loading
@@ -59,16 +62,18 @@ extension DatasetEngine {
             .boolean(spec.fallback),
             .integer(Int64(ready.count)), .integer(ready.reduce(0) { $0 + $1.rows }), .integer(ready.reduce(0) { $0 + $1.bytes }),
             .optional(dataset.record.snapshotID), .timestampTZ(dataset.record.createdMicros),
-            .optional(micros: dataset.record.flippedMicros ?? dataset.shardedEpochs.compactMap(\.readyMicros).max()),
+            .optional(micros: dataset.refreshedMicros),
             .optional(
                 dataset.failure?.message ?? dataset.record.leftOutReason
                     ?? spec.tail.flatMap { _ in dataset.tailProblem }),
             .boolean(dataset.isReread), .optional(spec.hashSharding?.column),
             .optional(spec.hashSharding.map { Int64($0.count) }),
             .string((spec.dialect ?? .duckDB).rawValue), .optional(spec.onLimit?.rawValue),
-            .optional(spec.sharding?.spread), .optional(micros: dataset.shownStaleSinceMicros),
+            .optional(spec.sharding?.spread), .optional(micros: dataset.shownStaleSinceMicros(nowMicros: nowMicros)),
             .integer(dataset.record.id),
             .integer(spec.version), .string((spec.onSchemaChange ?? .stop).rawValue), .integer(dataset.polls),
+            .optional(micros: dataset.changedMicros),
+            .optional(spec.quality.freshWithin.map { Freshness.limitMS($0) / 1_000 }),
         ]
     }
 

@@ -31,8 +31,7 @@ public final class DatasetEngine: Sendable {
     let recordVersions = Lock(())
     let sharedBudget = Lock(SharedBudget())
     let observer = Lock<(any VersionObserver)?>(nil)
-    /// Whether the last refresh of any dataset has failed. It is written under the lock of `state`.
-    let hasFailures: Atomic<Bool> = Atomic(false)
+    let staleness = StalenessGate()
     /// Asks sources whether they changed.
     let pollPool = SharedPool<TenantName?>(
         name: "dataset-poll", threads: DatasetLimits.pollsMax, threadsPerKey: DatasetLimits.pollsPerCatalogMax)
@@ -81,6 +80,7 @@ public final class DatasetEngine: Sendable {
         updateAccelerator()
         accelerator.removeOrphans(ofTenants: state.withLock { Set($0.catalogs.keys.map(\.tenant)) })
         scheduleFirstPolls()
+        state.withLock { staleness.renew($0) }
         if configuration.resume == nil { startVerifying() }
         let made = DemandTimer(
             name: "dataset-tick", periodMS: DatasetLimits.tickMS, followUps: DatasetLimits.followUpTicks

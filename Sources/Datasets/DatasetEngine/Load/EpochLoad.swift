@@ -25,9 +25,12 @@ final class EpochLoad {
     private(set) var disagreement: String?
     /// Of the primary key that the loader was told of.
     private(set) var keyViolation: LeibrixError?
+    /// That key was validated, and no row violates it.
+    private(set) var keyHolds: Bool = false
+    private(set) var checkViolation: LeibrixError?
     /// What was written has the rows of the epoch that it would replace, which is the dataset's only one.
     private(set) var isUnchanged: Bool = false
-    private let memory: LoadMemory
+    let memory: LoadMemory
     private let datasetID: Int64
     private let folder: String
 
@@ -87,6 +90,8 @@ final class EpochLoad {
             disagreement = message["disagreement"]?.string
             isUnchanged = message["unchanged"]?.bool == true
             keyViolation = message["violation"].flatMap { $0.isNull ? nil : LeibrixError(message: $0) }
+            keyHolds = message["key_holds"]?.bool == true
+            checkViolation = message["failed_check"].flatMap { $0.isNull ? nil : LeibrixError(message: $0) }
             break
         }
         for key in epochs.keys where epochs[key]?.planned.expected.rows == 0 { written(key, []) }

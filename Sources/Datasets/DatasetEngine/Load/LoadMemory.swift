@@ -50,6 +50,8 @@ final class LoadMemory {
 
     private let engine: DatasetEngine
     private let plan: LoadOutline
+    /// Loads that are published together share the overdraft, or the second would wait for the first for ever.
+    private let overdraftHolder: TenantName
     private var countedBytes: Int64 = 0
     /// What may still be written without being counted, once the load has the overdraft.
     private var creditBytes: Int64
@@ -58,8 +60,8 @@ final class LoadMemory {
     private let initialCreditBytes: Int64
     private var reservedBytes: Int64 = 0
 
-    init(_ engine: DatasetEngine, _ plan: LoadOutline) {
-        (self.engine, self.plan) = (engine, plan)
+    init(_ engine: DatasetEngine, _ plan: LoadOutline, overdraftHolder: TenantName) {
+        (self.engine, self.plan, self.overdraftHolder) = (engine, plan, overdraftHolder)
         let retired: Int64 = engine.state.withLock { state in
             plan.retired.reduce(0) { $0 + (state.datasets[plan.dataset]?.epochs[$1.version]?.bytes ?? 0) }
         }
@@ -132,7 +134,7 @@ final class LoadMemory {
         hasOverdraft = engine.state.withLock { state in
             let earlier: [EpochVersion] = state.retiring.filter { $0.value.record.datasetKey == plan.dataset }.map(
                 \.key)
-            let holder: TenantName? = state.datasets[plan.dataset]?.spec.isShard == true ? nil : plan.dataset
+            let holder: TenantName? = state.datasets[plan.dataset]?.spec.isShard == true ? nil : overdraftHolder
             return state.overdraft.take(for: holder, replacing: earlier + plan.retired.map(\.version))
         }
     }

@@ -25,6 +25,8 @@ struct RefreshRun: Sendable {
     /// It checks an earlier release's READY set against its own snapshot. Nobody has asked for newer rows, so it does
     /// nothing where that snapshot cannot be read.
     var isUpgradeCheck: Bool = false
+    /// It publishes this load together with others, and says which state of the source to read.
+    var joint: JointRefresh?
 
     /// Whether there is something to load. `known`: what the source has said since this refresh began.
     mutating func needsLoad(_ known: Loader.Poll?) throws(LeibrixError) -> Bool {
@@ -40,7 +42,7 @@ struct RefreshRun: Sendable {
         let poll =
             if let known { known } else {
                 try engine.loader.poll(
-                    dataset.spec, catalog, wanted: wantedMark(dataset), last: dataset.record.polledMark)
+                    aimed(dataset.spec), catalog, wanted: wantedMark(dataset), last: dataset.record.polledMark)
             }
         polledMark = poll.mark
         let adapter: any SourceAdapter = SourceAdapters.make(catalog, engine.configuration)
@@ -69,7 +71,15 @@ struct RefreshRun: Sendable {
         return false
     }
 
+    /// The spec as the loader gets it: at the snapshot that REFRESH has named.
+    private func aimed(_ spec: DatasetSpec) -> DatasetSpec {
+        var spec: DatasetSpec = spec
+        spec.snapshot = joint?.snapshot(of: key) ?? spec.snapshot
+        return spec
+    }
+
     private func wantedMark(_ dataset: DatasetState) -> String? {
+        if let joint { return joint.wantedMark(of: key) }
         if isUpgradeCheck { return dataset.record.polledMark }
         // Moving epochs in and out of memory is no reason to leave the snapshot.
         if !isForced, dataset.spec.refreshMS == nil, dataset.failure == nil, dataset.isPartial,
@@ -193,8 +203,10 @@ struct RefreshRun: Sendable {
         _ dataset: DatasetState, _ loadID: Int64, ready: [EpochRecord], options: JSON, _ planned: inout [PlannedEpoch],
         cut: (inout LoadOutline, LoaderWorker) throws(LeibrixError) -> Void
     ) throws(LeibrixError) -> Bool {
+        var record: DatasetRecord = dataset.record
+        record.spec = aimed(record.spec)
         let common: JSON = [
-            "do": "load", "catalog": catalog.json, "table": Loader.table(dataset.spec), "dataset": dataset.record.json,
+            "do": "load", "catalog": catalog.json, "table": Loader.table(dataset.spec), "dataset": record.json,
             "now_ms": .integer(engine.nowMS),
         ]
         let members: [JSON.Member] = (common.members ?? []) + (options.members ?? [])
@@ -213,13 +225,12 @@ struct RefreshRun: Sendable {
             try admitColumns(of: &plan, loading: dataset.record)
             planned = plan.loads
             try checkEpochs(plan)
+            try checkShrink(plan, loading: dataset.spec)
             let epochs = plan.loads.count + plan.kept.count
             if epochs > dataset.readyCount { try engine.configuration.admitEpochs?(key, epochs) }
             try cut(&plan, loader)
-            let before: [ColumnDefinition] = try unpinnedDataset().record.columns
-            guard try perform(plan, loadID, loader, primaryKey: dataset.spec.primaryKey) else { return false }
-            engine.noteColumns(of: loadID, dataset.spec, before: before, after: plan.columns)
-            return true
+            plan.changedMicros = try timeOfChange(plan, reloadsAll: options["all"]?.bool == true)
+            return try perform(plan, loadID, loader, validating: dataset.spec)
         }
     }
 
@@ -262,17 +273,24 @@ struct RefreshRun: Sendable {
         }
     }
 
-    private func perform(_ plan: LoadOutline, _ loadID: Int64, _ loader: LoaderWorker, primaryKey: DatasetConstraint?)
+    private func perform(_ plan: LoadOutline, _ loadID: Int64, _ loader: LoaderWorker, validating spec: DatasetSpec)
         throws(LeibrixError) -> Bool
     {
+        func stage(_ plan: LoadOutline, _ written: EpochLoad?) throws(LeibrixError) {
+            let marked: LoadOutline = try digested(plan, written: written?.records ?? [], loader)
+            let load = StagedLoad(run: self, plan: marked, loadID: loadID, validated: spec, written: written)
+            if let joint { return joint.add(load) }
+            guard try StagedLoad.publish([load], in: engine).isEmpty else { throw DatasetEngine.dropped(key) }
+        }
         if plan.isEmpty {
             _ = try loader.ask(["do": "end"])
-            try keep(digested(plan, written: [], loader), loadID)
+            try stage(plan, nil)
             return true
         }
         try MappingLimit.check(plan, segments: engine.state.withLock { $0.segmentCount })
-        let memory: LoadMemory = LoadMemory(engine, plan)
-        defer { memory.end() }
+        let memory = LoadMemory(engine, plan, overdraftHolder: joint?.keys[0] ?? key)
+        var isLeftToJoint: Bool = false
+        defer { if !isLeftToJoint { memory.end() } }
         try checkBudget(plan, loader, replacing: memory.replacedBytes)
         let load = try EpochLoad(engine: engine, plan: plan, loadID: loadID, memory: memory)
         do throws(LeibrixError) {
@@ -286,16 +304,13 @@ struct RefreshRun: Sendable {
                 try load.forget()
                 var same: LoadOutline = plan
                 (same.loads, same.kept, same.retired) = ([], plan.retired.map(\.version), [])
-                try keep(digested(same, written: [], loader), loadID)
+                same.changedMicros = nil
+                try stage(same, nil)
                 return true
             }
-            let marked: LoadOutline = try digested(plan, written: load.records, loader)
-            try engine.revising { () throws(LeibrixError) in
-                var plan = marked
-                try settleMigration(&plan)
-                try settlePrimaryKey(primaryKey, violation: load.keyViolation, &plan)
-                try engine.flip(plan, fresh: load.resident() + load.skipped(), committed: load.handOver)
-            }
+            if let violation = load.checkViolation { throw violation }
+            try stage(plan, load)
+            isLeftToJoint = joint != nil
         } catch {
             // Nothing may write there any more.
             loader.interrupt()
@@ -303,19 +318,7 @@ struct RefreshRun: Sendable {
             if error.code == .memoryBudget { try load.forget() } else { load.abandon() }
             throw error
         }
-        engine.endLoad(loadID, phase: .done)
         return true
-    }
-
-    /// Ends a load that changes no epoch.
-    private func keep(_ plan: LoadOutline, _ loadID: Int64) throws(LeibrixError) {
-        let hasNewColumns: Bool = try ![[], plan.columns].contains(unpinnedDataset().record.columns)
-        try engine.revising { () throws(LeibrixError) in
-            var plan: LoadOutline = plan
-            try settleMigration(&plan)
-            try engine.keep(plan)
-        }
-        engine.endLoad(loadID, phase: hasNewColumns ? .done : nil)
     }
 
     /// The next refresh or start checks again.

@@ -61,13 +61,16 @@ struct LoadWork {
             plan: plan, threads: threads, memoryBytes: bytes, segments: service.segments,
             directory: folder, isConfined: isConfined, engine: EngineLine(service.link))
         let files = try writer.write(connection)
-        let violation = try keyViolation(plan, files, record)
+        let key = try keyVerdict(plan, files, record)
+        let failedCheck: LeibrixError? = try checkViolation(plan, files, record)
         try recheck(found, poll, record)
         let reason = try disagreement(plan, files)
         if adapter.readsInTransaction { try connection.execute("COMMIT") }
         return [
             "written": .array(files.map { .array([.integer($0.key), .array($0.value.map(Self.json))]) }),
-            "disagreement": .optional(reason), "violation": violation?.asMessage ?? .null,
+            "disagreement": .optional(reason), "violation": key.violation?.asMessage ?? .null,
+            "key_holds": .bool(key.isValidated && key.violation == nil),
+            "failed_check": failedCheck?.asMessage ?? .null,
             "unchanged": .bool(comparison.isUnchanged(plan, written: files.values.joined().map(\.path))),
         ]
     }
@@ -78,17 +81,38 @@ struct LoadWork {
         if let listed = service.listing.take(mark: polled, of: table, adapter.catalog, nowMS: service.steadyMS) {
             return listed
         }
+        let pinned: String? = try service.pin(of: record.spec, adapter, connection)
         return try adapter.poll(
-            table, pinned: record.spec.snapshot, wanted: wanted, last: isFull ? nil : record.polledMark, connection)
+            table, pinned: pinned, wanted: wanted, last: isFull ? nil : record.polledMark, connection)
     }
 
-    /// Of the primary key, among all rows that the dataset will have.
-    private func keyViolation(_ plan: LoadPlan, _ files: [Int64: [SegmentSummary]], _ record: DatasetRecord)
+    private func checkViolation(_ plan: LoadPlan, _ files: [Int64: [SegmentSummary]], _ record: DatasetRecord)
         throws(LeibrixError) -> LeibrixError?
     {
-        let spec = record.spec
+        guard !record.spec.quality.checks.isEmpty else { return nil }
+        let checks = RowChecks(spec: record.spec, columns: plan.columns, service: service)
+        defer { service.begin(connection) }
+        // No worker loads a partial dataset's evicted epochs, so only the source has their rows.
+        if plan.isPartial, !record.spec.isSpread, !isAtValidatedSnapshot(plan, record) {
+            return try checks.violation(atSourceOf: plan, connection)
+        }
+        return try checks.violation(
+            written: files.values.joined().map(\.path), kept: service.segments.paths(of: plan.keptSegments),
+            passed: record.passedChecks)
+    }
+
+    /// Epochs move in and out of memory at a snapshot that has been validated.
+    private func isAtValidatedSnapshot(_ plan: LoadPlan, _ record: DatasetRecord) -> Bool {
+        adapter.marksAreExact && !isFull && record.polledMark == plan.table.mark
+    }
+
+    /// Of the primary key, also one that was dropped for its duplicates, among all rows that the dataset will have.
+    private func keyVerdict(_ plan: LoadPlan, _ files: [Int64: [SegmentSummary]], _ record: DatasetRecord)
+        throws(LeibrixError) -> (isValidated: Bool, violation: LeibrixError?)
+    {
+        let spec = record.spec.withImportedKey
         // An earlier release has imported keys of columns that the dataset leaves out.
-        guard let key = spec.primaryKey, key.resolved(in: plan.columns) != nil else { return nil }
+        guard let key = spec.primaryKey, key.resolved(in: plan.columns) != nil else { return (false, nil) }
         let check = try PrimaryKeyCheck(key, of: spec, columns: plan.columns, service)
         // Equal keys are in one shard if the rows are sharded by a column of the key.
         let isLocal = spec.sharding.map { sharding in
@@ -98,11 +122,10 @@ struct LoadWork {
         guard plan.isPartial || isLocal == false else {
             let kept = service.segments.paths(of: plan.keptSegments)
             defer { service.begin(connection) }
-            return try check.violation(inSegments: kept + files.values.joined().map(\.path))
+            return (true, try check.violation(inSegments: kept + files.values.joined().map(\.path)))
         }
-        // Epochs move in and out of memory at a snapshot that has been validated.
-        if adapter.marksAreExact, !isFull, record.polledMark == plan.table.mark { return nil }
-        return try check.violation(atSourceOf: plan, spec, connection)
+        if isAtValidatedSnapshot(plan, record) { return (false, nil) }
+        return (true, try check.violation(atSourceOf: plan, spec, connection))
     }
 
     /// Each thread has vectors of all columns, however few rows there are. So a wide table gets fewer threads, and up to

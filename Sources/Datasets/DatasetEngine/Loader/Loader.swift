@@ -238,7 +238,8 @@ extension Loader {
     {
         let request: JSON = [
             "do": "poll", "catalog": catalog.json, "table": Self.table(spec), "snapshot": .optional(spec.snapshot),
-            "wanted": .optional(wanted), "last": .optional(last), "spec": catalog.type == .glue ? spec.json : .null,
+            "wanted": .optional(wanted), "last": .optional(last),
+            "spec": catalog.type == .glue || spec.selection.ref != nil ? spec.json : .null,
         ]
         let answer = try ask(catalog, request)
         return (answer["mark"]?.string ?? "", answer["certain"]?.bool ?? true)

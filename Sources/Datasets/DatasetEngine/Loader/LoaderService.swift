@@ -11,8 +11,10 @@
 //   check    catalog, spec, suggests                  schema, protection, columns; time_column and granularity, for a large table
 //   load     catalog, dataset, ready, now_ms, all     plan; bytes if the engine says `estimate`; then it says `write` with a folder, or ends the request;
 //                                                     rows and reserve while it writes; written, disagreement,
-//                                                     violation and unchanged
+//                                                     violation, key_holds, failed_check and unchanged
 //   check_key  catalog, dataset, segments             violation: the error of its primary key, or null
+//   check_rows catalog, dataset, segments             violation: the error of its checks, or null
+//   standing catalog, table, spec, snapshot, served   standing: whether the source has reached that snapshot
 //   digest   key, columns, segments                   digest: that of their rows
 //   shapes   reads (catalog, table, dataset of each)  shapes: name and columns of each
 //   answer   reads, sql, parameters, time_zone, scope, folder  columns, and files of the rows
@@ -82,6 +84,7 @@ final class LoaderService: Sendable {
             let found = try database.lakes.chain.credentials(for: "sources and sinks")
             return ["credentials": .object(found.map { JSON.Member($0.key, .string($0.value)) })]
         case "check_key": return try checkPrimaryKey(request)
+        case "check_rows": return try checkRows(request)
         case "digest": return try digest(request)
         case "shapes": return try SourceAnswer(request, self).shapes()
         case "answer": return try SourceAnswer(request, self).run()
@@ -118,8 +121,11 @@ final class LoaderService: Sendable {
                     }
                 return ["tables": .array(tables.map { .array($0.map { .string($0) }) })]
             case "poll":
+                let pinned: String? = try spec.flatMap { (spec) throws(LeibrixError) in
+                    try pin(of: spec, adapter, connection)
+                }
                 let poll: SourcePoll = try adapter.poll(
-                    table, pinned: request["snapshot"]?.string, wanted: request["wanted"]?.string,
+                    table, pinned: pinned ?? request["snapshot"]?.string, wanted: request["wanted"]?.string,
                     last: request["last"]?.string, connection)
                 if request["wanted"]?.string == nil { listing.keep(poll, of: table, catalog, nowMS: steadyMS) }
                 return Self.json(poll)
@@ -127,6 +133,7 @@ final class LoaderService: Sendable {
             case "enums": return ["enums": .array(try (adapter as? ServerAdapter)?.enums(connection) ?? [])]
             case "indexes":
                 return ["columns": .array(try (adapter as? ServerAdapter)?.indexedColumns(connection) ?? [])]
+            case "standing": return try standing(request, adapter, connection)
             case "check": return try check(request, adapter, table, connection)
             case "load": return try LoadWork(service: self, request: request, adapter: adapter.negotiated(connection), table: table, connection: connection).run()
             default: throw Self.unknown(request)
@@ -145,7 +152,7 @@ final class LoaderService: Sendable {
         _ request: JSON, _ adapter: any SourceAdapter, _ table: [String], _ connection: Connection
     ) throws(LeibrixError) -> JSON {
         guard let spec = request["spec"].flatMap({ DatasetSpec(json: $0) }) else { throw Self.unknown(request) }
-        let poll = try adapter.poll(table, pinned: spec.snapshot, connection)
+        let poll = try adapter.poll(table, pinned: pin(of: spec, adapter, connection), connection)
         // It may read every file's footer, which for many files takes as long as a load.
         let renewal = CredentialRenewal(adapter, table, poll, database)
         defer { renewal?.stop() }
@@ -157,6 +164,7 @@ final class LoaderService: Sendable {
         if let start = spec.filter.startMS, let end = spec.filter.endMS { _ = try keys.keys(from: start, to: end) }
         try keys.encodedTime?.check(found, connection)
         for key in spec.constraints { try key.requireColumns(in: columns) }
+        try RowChecks(spec: spec, columns: columns, service: self).requireValid(connection)
         var schema = JSON.null
         if spec.dialect == .postgres {
             var sourceKeys = try (adapter as? ServerAdapter)?.keys(of: table, connection) ?? []

@@ -33,10 +33,11 @@ struct SourceAnswer {
         }
 
         /// A partial dataset asks for the snapshot of its epochs, and gets the newest if that is gone.
-        func poll(_ connection: Connection) throws(LeibrixError) -> SourcePoll {
+        func poll(_ service: LoaderService, _ connection: Connection) throws(LeibrixError) -> SourcePoll {
             let wanted = epochs == nil ? nil : record.polledMark
+            let pinned: String? = try service.pin(of: record.spec, adapter, connection)
             return try adapter.poll(
-                table, pinned: record.spec.snapshot, wanted: wanted, last: record.polledMark, connection)
+                table, pinned: pinned, wanted: wanted, last: record.polledMark, connection)
         }
 
         /// Rights and views know the columns that the dataset has accepted, whatever the source has done since.
@@ -79,7 +80,8 @@ struct SourceAnswer {
         for read in reads {
             try asking(read) { () throws(LeibrixError) in
                 try service.database.prepare(connection, for: read.adapter, table: read.table)
-                let poll = try read.adapter.poll(read.table, pinned: read.record.spec.snapshot, connection)
+                let pinned: String? = try service.pin(of: read.record.spec, read.adapter, connection)
+                let poll = try read.adapter.poll(read.table, pinned: pinned, connection)
                 if let known = service.queries[try read.key(poll, connection)] {
                     return shapes.append([
                         "name": .string(read.record.spec.name), "columns": .array(known.columns.map(\.json)),
@@ -170,7 +172,7 @@ struct SourceAnswer {
         sql: String, mark: String, remote: RemoteTable?
     ) {
         try service.database.prepare(connection, for: read.adapter, table: read.table)
-        let poll = try read.poll(connection)
+        let poll = try read.poll(service, connection)
         let key = try read.key(poll, connection)
         if let known = service.queries[key] {
             try known.restoreNotes()
@@ -235,7 +237,7 @@ struct SourceAnswer {
     }
 
     private func check(_ read: Read, _ mark: String) throws(LeibrixError) {
-        guard try read.poll(connection).mark == mark else {
+        guard try read.poll(service, connection).mark == mark else {
             throw LeibrixError(
                 .validationFailed, "the source's files of dataset \"\(read.record.spec.name)\" changed while they were read", hint: "Run the statement again.")
         }

@@ -39,6 +39,8 @@ struct LoadOutline: Sendable {
     /// What the record's fields of these names become; nil where they stay.
     var filterColumns: [ColumnDefinition]?
     var loadedOptions: String?
+    var passedChecks: [String]?
+    var changedMicros: Int64?
 
     /// Rows to write.
     var rows: Int64 { loads.reduce(0) { $0 + $1.rowsToWrite } }

@@ -3,7 +3,7 @@ internal import Catalog
 internal import Columnar
 internal import DuckDBKit
 
-/// Checks a dataset's WHERE. It runs in a loader, beside credentials and files, and epochs that it made are kept for
+/// Checks a dataset's WHERE, or one of its checks. It runs in a loader, beside credentials and files, and epochs that it made are kept for
 /// months. So it may depend on the row alone: no subquery, no clock, and only the functions listed here.
 struct RowFilter {
     private static let nodes: Set = ["CONSTANT", "COMPARISON", "CONJUNCTION", "OPERATOR", "BETWEEN", "CASE", "CAST"]
@@ -18,6 +18,8 @@ struct RowFilter {
     ]
 
     let columns: [ColumnDefinition]
+    /// What errors call the condition.
+    var subject: String = "row filter"
 
     /// Throws `syntax`, `notSupported`, `undefinedColumn` and `typeMismatch`.
     func check(_ condition: String, _ connection: Connection) throws(LeibrixError) {
@@ -27,14 +29,14 @@ struct RowFilter {
         let tree = try JSON.parse(rows.first?.first?.text ?? "")
         guard let statements = tree["statements"]?.array, statements.count == 1 else {
             throw LeibrixError(
-                .syntax, "the row filter is not a condition: \(tree["error_message"]?.string ?? condition)",
+                .syntax, "the \(subject) is not a condition: \(tree["error_message"]?.string ?? condition)",
                 hint: "Write one such as region = 'eu' AND amount > 0.")
         }
         try walk(statements[0])
         let row = columns.map { "NULL::\($0.type) AS \(sqlIdentifier($0.name))" }.joined(separator: ", ")
         guard try connection.prepare("SELECT (\(condition)\n) FROM (SELECT \(row))").columns?.first?.type == .boolean
         else {
-            throw LeibrixError(.typeMismatch, "the row filter is not of type boolean", hint: "Compare it with a value.")
+            throw LeibrixError(.typeMismatch, "the \(subject) is not of type boolean", hint: "Compare it with a value.")
         }
     }
 
@@ -97,7 +99,7 @@ struct RowFilter {
 
     private func refusal(_ what: String) -> LeibrixError {
         LeibrixError(
-            .notSupported, "a dataset's row filter cannot use \(what)",
+            .notSupported, "a dataset's \(subject) cannot use \(what)",
             hint: "It takes comparisons, LIKE, CASE, casts and \(Self.functions.sorted().joined(separator: ", ")). "
                 + "For a moving window use the option retain.")
     }

@@ -85,7 +85,8 @@ extension DatasetEngine {
                 mark: dataset.record.sourceMark ?? "", columns: dataset.record.columns, loads: [],
                 kept: Array(Set(ready.map(\.record.versionKey)).subtracting(gone)),
                 retired: gone.map { ($0, "evicted") }, bytes: 0, reusesRows: true, isEviction: true)
-            try flip(plan, fresh: victims.map { $0.evicted(from: dataset.spec, version: version) }) {}
+            let flip = try Flip(plan, fresh: victims.map { $0.evicted(from: dataset.spec, version: version) }, in: self)
+            _ = try Flip.commit([flip], in: self) {}
         }
         // Running statements hold the memory until they end. A load that comes too early fails, and is tried again.
         for _ in 0..<DatasetLimits.evictionWaitMS {

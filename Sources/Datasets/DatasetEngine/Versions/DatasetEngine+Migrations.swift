@@ -141,7 +141,9 @@ extension DatasetSpec {
         var names: [String] = selection.columns + dimensions.map(\.column) + constraints.flatMap(\.columns)
         names += [timeColumn, sharding?.column].compactMap(\.self)
         var use = ColumnUse("the dataset's definition", .option, columns: names, strings: dimensions.flatMap(\.values))
-        use.include(ColumnUse("", .option, sql: selection.filter ?? ""))
+        for condition in [selection.filter ?? ""] + quality.checks.map(\.condition) {
+            use.include(ColumnUse("", .option, sql: condition))
+        }
         return use
     }
 }

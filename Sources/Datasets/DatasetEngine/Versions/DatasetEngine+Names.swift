@@ -48,14 +48,10 @@ extension DatasetEngine {
     }
 
     /// Shows a version's rows under its name, if it has one, or takes them away. `publishing` is held.
-    @discardableResult
-    func announce(_ snapshot: RelationSnapshot?, of spec: DatasetSpec?) -> [(catalog: RelationCatalog, version: UInt64)]
-    {
-        guard let spec, spec.isNamed else { return [] }
+    func announce(_ snapshot: RelationSnapshot?, of spec: DatasetSpec?) {
+        guard let spec, spec.isNamed else { return }
         let change: RelationChange = snapshot.map { .put(dataset: spec.name, $0) } ?? .drop(dataset: spec.name)
-        return state.withLock { $0.executors(of: spec.tenant) }.compactMap { executor in
-            publish([change], to: executor).map { (executor.catalog, $0) }
-        }
+        for executor in state.withLock({ $0.executors(of: spec.tenant) }) { publish([change], to: executor) }
     }
 
     /// Gives datasets other names or standings, as one publication: no statement finds a name missing in between.

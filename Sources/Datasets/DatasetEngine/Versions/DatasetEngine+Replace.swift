@@ -18,6 +18,8 @@ package struct NextVersion: Sendable {
     /// Those of the old version, and those that the source has for the new one.
     let formerColumns: [ColumnDefinition]
     let columns: [ColumnDefinition]
+    /// The dataset serves this very definition, with the columns that its source has now. So there is nothing to load.
+    package var isUnchanged: Bool = false
 
     package var needsOwnKey: Bool { old.sharding != nil || spec.sharding != nil }
 }
@@ -27,7 +29,7 @@ extension DatasetEngine {
     package func nextVersion(
         of key: TenantName, source: [String], options: [SpecOption], isAlteration: Bool, check: @escaping StopCheck
     ) async throws(LeibrixError) -> NextVersion {
-        let record: DatasetRecord = try requireUnreplaced(key).record
+        let (record, failure): (DatasetRecord, LeibrixError?) = (try requireUnreplaced(key).record, failure(of: key))
         let old: DatasetSpec = record.spec
         var asked = try DatasetSpec.make(tenant: key.tenant, name: old.name, source: source, options: options)
         let catalog: CatalogSpec = try requireCatalog(asked.catalog)
@@ -49,7 +51,10 @@ extension DatasetEngine {
         spec.checkedColumns = try await loader.call(check: check) { [self] (_) throws(LeibrixError) in
             try admitColumns(found.columns, after: record, by: isAlteration ? .alteration(unchecked) : .replacement)
         }
-        return NextVersion(old: old, spec: spec, formerColumns: record.knownColumns, columns: found.columns.columns)
+        var next = NextVersion(old: old, spec: spec, formerColumns: record.knownColumns, columns: found.columns.columns)
+        // A new version is the remedy for most failures, but not for rows that violate a constraint.
+        next.isUnchanged = record.serves(spec) && (failure?.code ?? .constraint) == .constraint
+        return next
     }
 
     /// Returns when one flip has put the new version in the old one's place.
@@ -177,5 +182,23 @@ extension DatasetEngine {
             return shard
         }
         return [old, new] + shards
+    }
+}
+
+extension DatasetRecord {
+    /// Whether a load of `next` would make the same dataset of the same rows.
+    fileprivate func serves(_ next: DatasetSpec) -> Bool {
+        var (own, same): (DatasetSpec, DatasetSpec) = (spec.withImportedKey, next)
+        (same.version, same.revision, same.reloadedRevision) = (own.version, own.revision, own.reloadedRevision)
+        (same.dependsOnRowsOnly, same.checkedColumns) = (own.dependsOnRowsOnly, own.checkedColumns)
+        // These are older than the loaded columns, once the source has got another.
+        own.sourceSchema?.columns = same.sourceSchema?.columns ?? []
+        // A worker without a copy, or with only shards, knows what the version was checked against.
+        let hasCopy: Bool = flippedMicros != nil && !isOutdated
+        let served: SourceColumns? = hasCopy ? SourceColumns(columns, origins: origins) : spec.checkedColumns
+        return same == own && served?.columns == next.checkedColumns?.columns
+            && served?.origins.ids == next.checkedColumns?.origins.ids
+            && served?.origins.collations == next.checkedColumns?.origins.collations
+            && (hasCopy || !columns.isEmpty)
     }
 }

@@ -1,5 +1,6 @@
 // Names and values enter the statement quoted. Only a stream's query is SQL, which its caller could send to /query.
 internal import Base
+internal import RefreshRules
 
 extension AdminRoute {
     /// Administrators of the server see every tenant's rows, but their statements reach only their own tenant's objects.
@@ -21,8 +22,33 @@ extension AdminRoute {
             guard !options.isEmpty else { throw JSONBody.expected("options", "an object with what is to change") }
             return command("ALTER \(object) SET (\(options))")
         case .drop: return command("DROP \(object)")
-        case .refresh: return command("REFRESH \(object)")
+        case .refresh where request.body.isEmpty:
+            return QueryRequest(sql: RefreshRequest([.init(name)]).statement, format: .receipts)
+        case .refresh, .refreshTogether:
+            return QueryRequest(sql: try refresh(name, try JSONBody(request, members: members)), format: .receipts)
         }
+    }
+
+    private func refresh(_ name: String, _ body: JSONBody) throws(LeibrixError) -> String {
+        // An Iceberg snapshot's id has more digits than some clients' numbers.
+        func id(_ json: JSON) -> String? { json.string ?? json.integer.map { String($0) } }
+        var targets: [RefreshRequest.Target] = [.init(name, snapshot: try body.optional("snapshot", "a text", id))]
+        if action == .refreshTogether {
+            let items: [JSON] = body["datasets"]?.array ?? []
+            let names: [String] = items.compactMap(\.string)
+            guard !items.isEmpty, names.count == items.count else {
+                throw JSONBody.expected("datasets", "a list of names")
+            }
+            let snapshots: [JSON.Member] = try body.optional("snapshots", "an object", \.members) ?? []
+            guard snapshots.allSatisfy({ names.contains($0.name) && id($0.value) != nil }) else {
+                throw JSONBody.expected("snapshots", "with an id for some of those datasets")
+            }
+            targets = names.map { .init($0, snapshot: body["snapshots"]?[$0].flatMap(id)) }
+        }
+        return RefreshRequest(
+            targets, isFull: try body.optional("full", "true or false", \.bool) ?? false,
+            acceptsShrink: try body.optional("force", "true or false", \.bool) ?? false
+        ).statement
     }
 
     private func command(_ sql: String) -> QueryRequest {

@@ -5,7 +5,7 @@ internal import Base
 struct AdminRoute: Sendable {
     /// A kind of object.
     enum Kind: String, CaseIterable { case tenant, catalog, dataset, source, stream, view, sink }
-    enum Action: String { case list, create, get, alter, drop, refresh, epochs }
+    enum Action: String { case list, create, get, alter, drop, refresh, refreshTogether, epochs }
 
     let kind: Kind
     let action: Action
@@ -14,7 +14,7 @@ struct AdminRoute: Sendable {
         let actions: [Action] =
             switch kind {
             case .tenant: [.list, .create, .get, .alter, .drop]
-            case .dataset: [.list, .create, .get, .alter, .drop, .refresh, .epochs]
+            case .dataset: [.list, .create, .get, .alter, .drop, .refresh, .refreshTogether, .epochs]
             case .catalog, .stream, .view: [.list, .create, .get, .drop]
             case .source, .sink: [.list, .get, .drop]
             }
@@ -24,7 +24,7 @@ struct AdminRoute: Sendable {
     var method: String {
         switch action {
         case .list, .get, .epochs: "GET"
-        case .create, .refresh: "POST"
+        case .create, .refresh, .refreshTogether: "POST"
         case .alter: "PATCH"
         case .drop: "DELETE"
         }
@@ -36,6 +36,7 @@ struct AdminRoute: Sendable {
         case .list, .create: collection
         case .get, .alter, .drop: collection + "/{name}"
         case .refresh, .epochs: collection + "/{name}/\(action.rawValue)"
+        case .refreshTogether: HTTPPaths.admin + "refresh"
         }
     }
 
@@ -46,6 +47,8 @@ struct AdminRoute: Sendable {
         case (.create, .stream), (.create, .view): ["name", "query"]
         case (.create, _): ["name", "options"]
         case (.alter, _): ["options"]
+        case (.refresh, _): ["snapshot", "full", "force"]
+        case (.refreshTogether, _): ["datasets", "snapshots", "full", "force"]
         default: []
         }
     }

@@ -12,6 +12,7 @@ enum OpenAPI {
         var request: [JSON.Member] = []
         var status = 200
         var response: [JSON.Member]
+        var needsBody: Bool = true
         var needsLogin = true
         /// Those in the URL's query.
         var parameters: [JSON] = []
@@ -116,12 +117,19 @@ enum OpenAPI {
         }
     }
 
+    private static var receipts: JSON {
+        object(["command": string, "datasets": array(anyObject)], required: ["command", "datasets"])
+    }
+
     private static func operation(_ route: AdminRoute) -> Operation {
         let (kind, action) = (route.kind.rawValue, route.action.rawValue)
+        let id: String = route.action == .refreshTogether ? "refresh_datasets" : "\(action)_\(kind)"
         let (summary, response): (String, JSON) =
             switch route.action {
             case .list: ("List \(kind)s", array(anyObject))
             case .epochs: ("List a dataset's epochs", array(anyObject))
+            case .refresh: ("Refresh a dataset", receipts)
+            case .refreshTogether: ("Refresh several datasets, all or none", receipts)
             case .get: ("Get a \(kind)", anyObject)
             default:
                 (
@@ -130,9 +138,9 @@ enum OpenAPI {
                 )
             }
         return Operation(
-            method: route.method, path: route.template, id: "\(action)_\(kind)", tag: "\(kind)s", summary: summary,
+            method: route.method, path: route.template, id: id, tag: "\(kind)s", summary: summary,
             request: route.members.isEmpty ? [] : [body(of: route)], status: route.successStatus,
-            response: [media(response)])
+            response: [media(response)], needsBody: route.action != .refresh)
     }
 
     private static func body(of route: AdminRoute) -> JSON.Member {
@@ -141,16 +149,23 @@ enum OpenAPI {
             "source": described("string", "catalog.table or catalog.namespace.table"),
             "query": described("string", "The continuous SELECT."),
             "options": described("object", "The options of the statement's WITH clause."),
+            "datasets": array(string), "snapshot": described("string", "The snapshot to wait for and to publish."),
+            "snapshots": described("object", "By dataset, the snapshot to wait for and to publish."),
+            "full": described("boolean", "Reads all of the source."),
+            "force": described("boolean", "Accepts a shrink beyond max_shrink. For administrators."),
         ]
         let example: JSON =
             switch route.kind {
             case .tenant: ["name": "acme", "options": ["memory": "2GB", "concurrency": 8]]
             case .catalog: ["name": "lake", "options": ["type": "parquet", "uri": "file:///data/lake"]]
+            case .dataset where route.members.contains("full"): ["datasets": ["orders", "customers"], "full": false]
             case .dataset: ["name": "orders", "source": "lake.orders", "options": ["refresh": "1 minute"]]
             default: ["name": "large_trades", "query": "SELECT * FROM trades WHERE price > 100"]
             }
         func used(_ json: JSON) -> JSON { .object((json.members ?? []).filter { route.members.contains($0.name) }) }
-        let required = route.members.filter { $0 != "options" || route.action == .alter }
+        let required = route.members.filter {
+            ["name", "source", "query", "datasets"].contains($0) || route.action == .alter
+        }
         return media(object(used(schemas), required: required), example: used(example))
     }
 }
@@ -174,7 +189,9 @@ extension OpenAPI.Operation {
             let name: JSON = ["name": "name", "in": "path", "required": true, "schema": OpenAPI.string]
             members.append(.init("parameters", .array([name] + parameters)))
         }
-        if !request.isEmpty { members.append(.init("requestBody", ["required": true, "content": .object(request)])) }
+        if !request.isEmpty {
+            members.append(.init("requestBody", ["required": .bool(needsBody), "content": .object(request)]))
+        }
         if needsLogin { members.append(.init("security", [["basic": []], ["bearer": []]])) }
         return .object(members + [.init("responses", responses)])
     }

@@ -11,6 +11,8 @@ enum ResultFormat: Equatable {
     case object(missing: String)
     /// `{"command": "CREATE TENANT"}`
     case command
+    /// `{"datasets": [{…}, {…}], "command": "REFRESH DATASET"}`
+    case receipts
 
     static let negotiable: [ResultFormat] = [.json, .ndjson, .csv(escapesFormulas: true), .arrow]
 
@@ -30,7 +32,7 @@ enum ResultFormat: Equatable {
 
     var mediaType: String {
         switch self {
-        case .json, .objects, .object, .command: "application/json"
+        case .json, .objects, .object, .command, .receipts: "application/json"
         case .ndjson: "application/x-ndjson"
         case .csv: "text/csv"
         case .arrow: "application/vnd.apache.arrow.stream"

@@ -82,6 +82,7 @@ struct ResultWriter {
         case .object(let missing) where rowCount == 0:
             throw LeibrixError(.undefinedObject, missing, hint: "The same path without the name lists those that do.")
         case .command: out.append("{\"command\": \(JSON.string(tag).text())}\n")
+        case .receipts: out.append("], \"command\": \(JSON.string(tag).text())}\n")
         case .arrow: out.append(bytes: ArrowMessage.end)
         case .ndjson, .csv, .object: break
         }
@@ -97,6 +98,7 @@ struct ResultWriter {
             }
             body.plain.append("{\"columns\": \(JSON.array(list).text()), \"rows\": [")
         case .objects: body.plain.append("[")
+        case .receipts: body.plain.append("{\"datasets\": [")
         case .csv: csv.appendHeader(columns.map(\.name), to: body.plain)
         case .arrow: body.plain.append(bytes: ArrowMessage.schema(columns))
         case .ndjson, .object, .command: break
@@ -106,7 +108,8 @@ struct ResultWriter {
     private func append(_ batch: Batch, _ row: Int) {
         switch query.format {
         case .json: appendJSON(batch, row, between: (rowCount == 0 ? "[" : ", [", "]"), isKeyed: false)
-        case .objects: appendJSON(batch, row, between: (rowCount == 0 ? "{" : ", {", "}"), isKeyed: true)
+        case .objects, .receipts:
+            appendJSON(batch, row, between: (rowCount == 0 ? "{" : ", {", "}"), isKeyed: true)
         case .ndjson, .object: appendJSON(batch, row, between: ("{", "}\n"), isKeyed: true)
         case .csv: csv.append(batch, row, to: body.plain)
         case .arrow, .command: break

@@ -16,10 +16,7 @@ extension Parser {
                 return .stream(.refreshView(try refreshedView()))
             }
             guard accept("dataset") else { throw unexpected(oneOf: ["dataset", "materialized"]) }
-            let name = try objectName("a dataset")
-            let isFull = accept("full")
-            try expectEnd()
-            return .administration(.refreshDataset(name, isFull: isFull))
+            return .administration(.refreshDataset(try datasetRefresh()))
         default: return .administration(try grant(verb))
         }
     }

@@ -87,6 +87,32 @@ extension Parser {
         return .dataset(statement)
     }
 
+    /// What follows REFRESH DATASET.
+    mutating func datasetRefresh() throws(LeibrixError) -> DatasetRefresh {
+        var refresh = DatasetRefresh()
+        repeat {
+            var target = DatasetRefresh.Target(name: try objectName("a dataset"))
+            if accept("snapshot") {
+                let written: String = text.string(text.span(index, index + 1))
+                let number: String? = written.allSatisfy(\.isNumber) && !isAtEnd ? written : nil
+                guard let id = token.isString ? text.stringValue(token) : number else {
+                    throw unexpected(wanted: "a snapshot's id")
+                }
+                advance()
+                target.snapshot = id
+            }
+            refresh.targets.append(target)
+        } while accept(.comma)
+        refresh.isFull = accept("full")
+        refresh.acceptsShrink = accept("force")
+        if accept("returning") {
+            guard acceptSymbol("*") else { throw unexpected(wanted: "*") }
+            refresh.returnsReceipts = true
+        }
+        try expectEnd()
+        return refresh
+    }
+
     /// FROM catalog[.namespace] [LIMIT TO (…) | EXCEPT (…)] [INTO schema] [WITH (…)]
     private mutating func datasetImport() throws(LeibrixError) -> DatasetStatement.Import {
         try expect("from")

@@ -32,10 +32,18 @@ extension Parser {
 
     private mutating func datasetKey() throws(LeibrixError) -> ConstraintSyntax {
         let start = position
-        let parsed = try tableConstraint()
-        let hint = "A dataset has the rows of its source. It takes PRIMARY KEY (…) and FOREIGN KEY (…) REFERENCES …."
+        var parsed = try tableConstraint()
+        let hint = "A dataset has the rows of its source. It takes PRIMARY KEY, FOREIGN KEY and CHECK."
         switch parsed?.kind {
         case .primaryKey?: break
+        case .check(let range)?:
+            guard parsed?.isNotValid == false else {
+                throw refusal(
+                    of: "NOT VALID in a dataset's check", "Leave it out: all its rows are checked.", at: start)
+            }
+            let inside: [Token] = text.tokens.filter { range.contains($0.start) }
+            // Without a last comment, which would take the bracket after it along.
+            parsed?.checkText = text.string(range.lowerBound..<(inside.last?.end ?? range.lowerBound))
         case .foreignKey(_, let target)?:
             guard target.onDelete == .noAction, target.onUpdate == .noAction, !target.isMatchFull else {
                 throw refusal(

@@ -10,7 +10,7 @@ public enum DatasetStatement: Sendable, Hashable {
     }
 
     public enum KeyChange: Sendable, Hashable {
-        /// A primary or foreign key.
+        /// A primary key, a foreign key or a check.
         case add(ConstraintSyntax)
         /// Without a name, the primary key.
         case drop(Identifier?, ifExists: Bool)

@@ -264,7 +264,7 @@ public enum AdministrationStatement: Sendable, Hashable {
     case createDataset(CreateDataset)
     case alterDataset(ObjectName, options: [StatementOption])
     case dropDataset(ObjectName, ifExists: Bool)
-    case refreshDataset(ObjectName, isFull: Bool = false)
+    case refreshDataset(DatasetRefresh)
     case dataset(DatasetStatement)
 
     /// The command tag: "CREATE DATASET".

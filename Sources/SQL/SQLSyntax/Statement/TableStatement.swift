@@ -64,6 +64,8 @@ public struct ConstraintSyntax: Sendable, Hashable {
     public var isNotValid = false
     /// INCLUDE of a key.
     public var include: [Identifier] = []
+    /// The condition of a dataset's check.
+    public var checkText: String?
 }
 
 public struct ForeignKeySyntax: Sendable, Hashable {

@@ -61,7 +61,7 @@ struct SystemColumns: Sendable {
             all: """
                 tenant dataset source state time_column granularity refresh_ms retain replicas fallback epochs rows
                 bytes snapshot_id created_at refreshed_at reread shard_by shards dialect on_limit spread stale_since
-                dataset_id version on_schema_change polls
+                dataset_id version on_schema_change polls changed_at fresh_within_seconds
                 """,
             owner: "reason"),
         "epochs": .init(
@@ -69,7 +69,7 @@ struct SystemColumns: Sendable {
             all: "tenant dataset state snapshot_id version created_at ready_at resident score",
             owner: "epoch_id rows bytes range_start range_end min_time max_time reason dimension_values"),
         "file_notes": .init(.dataset, all: "tenant dataset kind", owner: "file line column_name message option"),
-        "grants": .init(all: "tenant dataset role by_default granted columns"),
+        "grants": .init(all: "tenant dataset role by_default granted columns refresh"),
         "homes": .init(all: "tenant state worker standby term database task moving_to"),
         "imports": .init(all: "tenant catalog dataset state tried_at", administrators: "source error hint"),
         "indexes": .init(

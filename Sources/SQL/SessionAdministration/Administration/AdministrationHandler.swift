@@ -88,17 +88,6 @@ struct AdministrationHandler: StatementWork {
             try await datasets.dropDataset(dataset.key)
             try context.showOwnRelations()
             return DatasetReaders(context: context, dataset: dataset).dropWarning
-        case .refreshDataset(let name, let isFull):
-            try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
-                let key = try context.names.requireDataset(name).key
-                let stoppable: any DatasetAdministration = datasets.stoppable(by: check)
-                if isFull, let definitions = stoppable as? any DatasetDefinitions {
-                    try await definitions.refreshFully(key)
-                } else {
-                    try await stoppable.refreshDataset(key)
-                }
-            }
-            return try (datasets as? any DatasetDefinitions)?.fileNotice(of: context.names.requireDataset(name).key)
         default: break
         }
         return nil

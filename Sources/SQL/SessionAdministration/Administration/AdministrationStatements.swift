@@ -19,6 +19,9 @@ package struct AdministrationStatements: StatementFamily {
         switch parsed.statement {
         case .administration(.dataset(let dataset)) where !DatasetHandler.columns(of: dataset).isEmpty:
             return DatasetHandler.plan(dataset, parsed, text)
+        case .administration(.refreshDataset(let refresh)) where refresh.returnsReceipts:
+            return PreparedStatement(
+                text: text, parameterTypes: [], outcome: .rows(RefreshHandler.columns), plan: .local(parsed))
         case .stream(.subscribe(let subscribe)):
             let plan = try StreamHandler(context).subscribePlan(parsed, parsed, subscribe, tag: "SUBSCRIBE")
             return PreparedStatement(
@@ -84,6 +87,7 @@ package struct AdministrationStatements: StatementFamily {
         case .revoke(let grant) where !grant.isOfRole:
             try await GrantHandler(context).changePrivileges(grant, revokes: true, parsed)
         case .dataset(let dataset): try await DatasetHandler(context).perform(dataset, parsed)
+        case .refreshDataset(let refresh): try await RefreshHandler(context: context).perform(refresh, parsed)
         default: try await AdministrationHandler(context).administer(statement, parsed)
         }
     }

@@ -50,6 +50,14 @@ extension DatasetStatement {
             let (schema, name) = try context.names.split(create.name)
             let exists: Bool = context.names.isDataset(schema: schema ?? TableCatalog.publicSchema, name: name.name)
             return exists ? .commits : .transactional
+        case .changeKey(_, .add(let constraint)) where constraint.checkText != nil: return .transactional
+        case .changeKey(let name, .drop(let written?, _)):
+            let dataset: DatasetName? = try context.names.dataset(name)
+            let spec: DatasetSpec? = dataset.flatMap {
+                context.datasetDirectory.dataset(schema: $0.schema, name: $0.name)?.spec
+            }
+            return spec?.allConstraints.contains { $0.name == written.name } == true
+                ? .needsStoredDatasets : .transactional
         case .changeKey: return .needsStoredDatasets
         case .rename, .move, .importDatasets, .importMirrors: return .commits
         }

@@ -4,13 +4,13 @@ internal import SQLSyntax
 internal import SessionCore
 internal import SessionDefinitions
 
-/// Primary and foreign keys in CREATE DATASET and ALTER DATASET: their names, and what they reference.
+/// Keys and checks in CREATE DATASET and ALTER DATASET: their names, and what they reference.
 struct DatasetKeyHandler: StatementWork {
     let context: StatementContext
 
     private var specs: [DatasetSpec] { context.datasetDirectory.all.map(\.spec) }
 
-    /// The options of a definition, with its keys as one of them.
+    /// The options of a definition, with its keys and its checks as two of them.
     func options(of create: CreateDataset) throws(LeibrixError) -> [SpecOption] {
         let dataset = try context.names.createdDataset(create.name)
         let readers = DatasetSpec.readersOption(in: dataset.schema, creator: context.user.name, context.tableCatalog)
@@ -19,10 +19,15 @@ struct DatasetKeyHandler: StatementWork {
         // The primary key comes first, since a foreign key may reference it.
         let isPrimary = { (key: ConstraintSyntax) in if case .primaryKey = key.kind { true } else { false } }
         var keys: [DatasetConstraint] = []
-        for key in create.keys.filter(isPrimary) + create.keys.filter({ !isPrimary($0) }) {
+        for key in create.keys.filter(isPrimary) + create.keys.filter({ !isPrimary($0) && $0.checkText == nil }) {
             keys.append(try resolve(key, of: dataset, beside: keys))
         }
-        return options + [DatasetConstraint.option(keys)]
+        var checks: [DatasetCheck] = []
+        for syntax in create.keys {
+            let taken: [String] = keys.map(\.name) + checks.map(\.name) + create.keys.compactMap(\.name?.name)
+            if let check = Self.check(syntax, of: dataset, taken: taken) { checks.append(check) }
+        }
+        return options + [DatasetConstraint.option(keys), DatasetCheck.option(checks)]
     }
 
     /// Returns notices.
@@ -30,24 +35,38 @@ struct DatasetKeyHandler: StatementWork {
         async throws(LeibrixError) -> [LeibrixError]
     {
         let dataset = try context.names.requireDataset(name)
-        let keys = datasets.definition(of: dataset.key)?.allConstraints ?? []
+        let spec: DatasetSpec? = datasets.definition(of: dataset.key)
+        let (keys, names) = (spec?.allConstraints ?? [], spec?.constraintNames ?? [])
         switch change {
         case .add(let syntax):
-            let key = try resolve(syntax, of: dataset, beside: keys)
             try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
-                try await datasets.stoppable(by: check).addConstraint(key, to: dataset.key)
+                let datasets: any DatasetDefinitions = datasets.stoppable(by: check)
+                if let new = Self.check(syntax, of: dataset, taken: names) {
+                    return try await datasets.addCheck(new, to: dataset.key)
+                }
+                try await datasets.addConstraint(resolve(syntax, of: dataset, beside: keys), to: dataset.key)
             }
+        case .drop(let written?, _) where spec?.quality.checks.contains { $0.name == written.name } == true:
+            try await datasets.dropCheck(written.name, of: dataset.key)
         case .drop(let written, let ifExists):
             guard let key = keys.first(where: { written == nil ? $0.isPrimary : $0.name == written?.name }) else {
                 let what = written.map { "constraint \"\($0.name)\"" } ?? "the primary key"
                 let message = "\(what) of dataset \"\(dataset)\" does not exist"
                 if ifExists { return [LeibrixError(.undefinedObject, message + ", skipping", sqlState: "00000")] }
-                let hint = keys.isEmpty ? "It has no keys." : "It has: \(keys.map(\.name).joined(separator: ", "))."
+                let hint = names.isEmpty ? "It has no keys." : "It has: \(names.joined(separator: ", "))."
                 throw LeibrixError(.undefinedObject, message, hint: hint, position: written?.position)
             }
             try await datasets.dropConstraint(key.name, of: dataset.key)
         }
         return []
+    }
+
+    /// nil for a key.
+    private static func check(_ syntax: ConstraintSyntax, of dataset: DatasetName, taken: [String]) -> DatasetCheck? {
+        syntax.checkText.map { condition in
+            let name: String = syntax.name?.name ?? freeName(MadeName([], "check"), for: dataset, taken.contains)
+            return DatasetCheck(name: name, condition: condition)
+        }
     }
 
     /// `siblings` are the dataset's other keys.

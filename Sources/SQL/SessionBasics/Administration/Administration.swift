@@ -3,6 +3,7 @@ public import Base
 public import Catalog
 public import ControlStore
 public import DatasetEngine
+public import RefreshRules
 
 /// What the SQL layer asks of the engine behind catalogs and datasets. Every call names who asks; the SQL layer has
 /// checked already that the user may.
@@ -13,7 +14,7 @@ public protocol DatasetAdministration: AnyObject, Sendable {
         async throws(LeibrixError)
     func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError)
     func dropDataset(_ name: String) async throws(LeibrixError)
-    func refreshDataset(_ name: String) async throws(LeibrixError)
+    func refresh(_ request: RefreshRequest) async throws(LeibrixError) -> [RefreshReceipt]
     /// The same, for one statement: while a call waits for a source it polls `check`, and throws what that throws.
     func stoppable(by check: @escaping @Sendable () throws(LeibrixError) -> Void) -> Self
     /// The same, for one transaction: it shows the draft's changes, and adds those to it that need no load.
@@ -42,7 +43,7 @@ public protocol DatasetAdministration: AnyObject, Sendable {
 
     /// Why a dataset cannot be read: the error that names its state, or nil when it can, or when there is no such dataset.
     func notReady(_ name: String) -> LeibrixError?
-    /// Returns nil unless the dataset serves rows while its refreshes fail.
+    /// Returns nil unless the dataset serves rows while its refreshes fail, or beyond its `fresh_within`.
     func staleDataset(_ name: DatasetName) -> StaleDataset?
     /// Those whose refresh was due when the tenant resumed, and has not ended. Usually it costs one atomic read.
     var resumingDatasets: [String] { get }

@@ -18,16 +18,14 @@ public protocol DatasetDefinitions: DatasetAdministration {
     func importDataset(_ name: String, source: [String], options: [SpecOption], dependsOnRowsOnly: Bool)
         async throws(LeibrixError)
     func replaceDataset(_ name: String, source: [String], options: [SpecOption]) async throws(LeibrixError)
-    /// A refresh that reads all of the source, for every copy.
-    func refreshFully(_ name: String) async throws(LeibrixError)
     func renameDataset(_ name: String, to new: String) async throws(LeibrixError)
     func comment(on name: String, column: String?, text: String?) async throws(LeibrixError)
     func createIndex(_ name: String, on dataset: String, column: String) async throws(LeibrixError)
     func dropIndex(_ name: String, of dataset: String) async throws(LeibrixError)
     func addConstraint(_ constraint: DatasetConstraint, to dataset: String) async throws(LeibrixError)
     func dropConstraint(_ name: String, of dataset: String) async throws(LeibrixError)
+    func addCheck(_ check: DatasetCheck, to dataset: String) async throws(LeibrixError)
+    func dropCheck(_ name: String, of dataset: String) async throws(LeibrixError)
     /// For leibrix.imports. `source` begins with the catalog's name.
     func noteFailedImport(of source: [String], as name: DatasetName, _ error: LeibrixError)
-    /// What a user should know of how the dataset's files were read.
-    func fileNotice(of name: String) -> LeibrixError?
 }

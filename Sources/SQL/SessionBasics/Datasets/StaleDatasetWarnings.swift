@@ -3,7 +3,7 @@ package import Catalog
 package import DatasetEngine
 internal import DuckDBKit
 
-/// Warns each statement once of each dataset that it reads while its refreshes fail, or one is overdue.
+/// Warns each statement once of each dataset that it reads while that is stale, or its refresh is overdue.
 package struct StaleDatasetWarnings {
     /// The datasets that the client's current statement was warned of.
     private var known: Set<String> = []
@@ -30,13 +30,23 @@ package struct StaleDatasetWarnings {
             guard let stale = failing ?? (overdue.isEmpty ? nil : overdue[name.key]),
                 known.insert(stale.spec.name).inserted
             else { continue }
+            let age: String = Self.age(seconds: stale.ageSeconds)
+            guard let failure = stale.failure else {
+                warnings.append(
+                    LeibrixError(
+                        .notReady,
+                        "dataset \"\(relation.shownName)\" may be stale: its rows last changed \(age) ago, "
+                            + "which is beyond its fresh_within",
+                        hint: "leibrix.datasets shows its state.", sqlState: "01000"))
+                continue
+            }
             warnings.append(
                 LeibrixError(
                     .notReady,
                     "dataset \"\(relation.shownName)\" may be stale: \(cause), and the last successful one "
-                        + "was \(Self.age(seconds: stale.ageSeconds)) ago",
-                    detail: readsWhole(stale.spec) ? stale.failure.message : nil,
-                    hint: "It is tried again by itself. leibrix.datasets shows its state.", sqlState: "01000"))
+                        + "was \(age) ago",
+                    detail: readsWhole(stale.spec) ? failure.message : nil,
+                    hint: "leibrix.datasets shows its state.", sqlState: "01000"))
         }
         return warnings
     }

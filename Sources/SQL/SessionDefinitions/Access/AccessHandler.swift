@@ -56,9 +56,10 @@ package struct AccessHandler: StatementWork {
         try names.map { (name) throws(LeibrixError) in try GrantHandler(context).grantee(name, revokes: revokes) }
     }
 
-    private func perform(_ grant: GrantStatement, revokes: Bool, _ parsed: ParsedQuery) async throws(LeibrixError)
+    func perform(_ grant: GrantStatement, revokes: Bool, _ parsed: ParsedQuery) async throws(LeibrixError)
         -> SQLExecution?
     {
+        if let done = try await performWithRefresh(grant, revokes: revokes, parsed) { return done }
         let (datasets, others) = try split(grant, revokes: revokes)
         guard grant.columns.isEmpty || others == nil else {
             throw LeibrixError(
@@ -79,6 +80,7 @@ package struct AccessHandler: StatementWork {
         }
         let columns: ColumnSet =
             grant.columns.isEmpty ? .all : .only(Set(grant.columns.map { ColumnDefinition.folded($0.name) }))
+        let isOfAll: Bool = grant.privilege.relationPrivileges == ["ALL"] && grant.columns.isEmpty
         let members = roles.map { ($0, context.users.roles(of: $0).union([$0])) }
         return try await context.administering(parsed, tag: tag) { () async throws(LeibrixError) in
             var notices: [LeibrixError] = []
@@ -87,6 +89,7 @@ package struct AccessHandler: StatementWork {
                     for (role, all) in members {
                         if revokes {
                             access.revoke(columns, from: role, memberships: all, existing: existing)
+                            if isOfAll { access.refreshers.remove(role) }
                         } else {
                             access.grant(columns, to: role)
                         }
@@ -113,7 +116,7 @@ package struct AccessHandler: StatementWork {
     }
 
     /// The datasets that a statement is about, and what is left for `GrantHandler`.
-    private func split(_ grant: GrantStatement, revokes: Bool) throws(LeibrixError) -> (
+    func split(_ grant: GrantStatement, revokes: Bool) throws(LeibrixError) -> (
         [DatasetRecord], GrantStatement.Privilege?
     ) {
         switch grant.privilege {
@@ -122,7 +125,7 @@ package struct AccessHandler: StatementWork {
             let others = zip(names, found).filter { $1 == nil }.map(\.0)
             guard others.count == names.count || ["SELECT", "ALL"].contains(words) && !grant.isOption else {
                 throw LeibrixError(
-                    .notSupported, "datasets have the privilege SELECT alone, without a grant option",
+                    .notSupported, "datasets have the privileges SELECT and REFRESH alone, without a grant option",
                     hint: "They are read-only, and administrators grant them.", position: grant.position)
             }
             return (found.compactMap { $0 }, others.isEmpty ? nil : .relation(words, others))

@@ -17,16 +17,19 @@ extension DatasetAccess: ControlRecordCoding {
         }
         let revoked: Set<String> = defaultGrant?.exceptions ?? [PrivilegeGrant.everybody]
         let isEnabled: JSON = filtersRows || isRowSecurityDisabled ? .bool(filtersRows) : .null
-        return [
+        let always: JSON = [
             "version": .integer(version), "revoked": JSON(names: revoked.sorted()), "grants": .object(granted),
             "policies": .object(named), "row_security": isEnabled, "private": .bool(isPrivate),
         ]
+        guard !refreshers.isEmpty else { return always }
+        return .object((always.members ?? []) + [JSON.Member("refreshers", JSON(names: refreshers.sorted()))])
     }
 
     package init?(json: JSON) {
         guard let version = json["version"]?.integer, let revoked = json["revoked"]?.names else { return nil }
         self.init()
         self.version = version
+        refreshers = Set(json["refreshers"]?.names ?? [])
         setDefaultGrant(except: Set(revoked))
         isPrivate = json["private"]?.bool ?? revoked.contains(PrivilegeGrant.everybody)
         for member in json["grants"]?.members ?? [] {

@@ -176,6 +176,8 @@ extension DatasetRecord: ControlRecordCoding {
         if !sheets.byPath.isEmpty { members.append(JSON.Member("sheets", sheets.json)) }
         if let loadedOptions { members.append(JSON.Member("loaded_options", .string(loadedOptions))) }
         if !filterColumns.isEmpty { members.append(JSON.Member("filter_columns", .array(filterColumns.map(\.json)))) }
+        if let changedMicros { members.append(JSON.Member("changed_micros", .integer(changedMicros))) }
+        if !passedChecks.isEmpty { members.append(JSON.Member("passed_checks", JSON(names: passedChecks))) }
         return .object(members)
     }
 
@@ -192,6 +194,7 @@ extension DatasetRecord: ControlRecordCoding {
         sheets = SheetBindings(json: json["sheets"] ?? .null)
         origins = ColumnOrigins(json: json["origins"] ?? .null)
         loadedOptions = json["loaded_options"]?.string
+        (changedMicros, passedChecks) = (json["changed_micros"]?.integer, json["passed_checks"]?.names ?? [])
         filterColumns = (json["filter_columns"]?.array ?? []).compactMap { ColumnDefinition(json: $0) }
     }
 }

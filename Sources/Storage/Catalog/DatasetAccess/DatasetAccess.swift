@@ -15,6 +15,8 @@ public struct DatasetAccess: Sendable, Hashable {
     package var isRowSecurityDisabled: Bool = false
     /// It was closed on purpose, so a copy of its definition gets no default privileges.
     package var isPrivate: Bool = false
+    /// The roles that have the privilege REFRESH. It gives no right to read.
+    package var refreshers: Set<String> = []
 
     public init() { setDefaultGrant(except: []) }
 
@@ -73,6 +75,10 @@ public struct DatasetAccess: Sendable, Hashable {
 
     /// Whether a grant or a policy is for the role.
     package func names(_ role: String) -> Bool {
-        columns(grantedTo: role) != .nothing || rowSecurity.policy(for: role) != nil
+        columns(grantedTo: role) != .nothing || rowSecurity.policy(for: role) != nil || refreshers.contains(role)
+    }
+
+    package func allowsRefresh(to requester: Requester) -> Bool {
+        requester.isAdministrator || !refreshers.isDisjoint(with: requester.roles.union([PrivilegeGrant.everybody]))
     }
 }

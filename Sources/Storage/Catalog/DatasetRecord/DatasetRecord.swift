@@ -21,6 +21,10 @@ public struct DatasetRecord: Sendable, Hashable {
     package var loadedOptions: String?
     /// The columns that its WHERE and dimensions read and that it does not load, with the types that they had then.
     package var filterColumns: [ColumnDefinition] = []
+    /// When a load first brought the source's state that it serves. A new version of the same rows leaves it alone.
+    package var changedMicros: Int64?
+    /// The conditions of the checks that all epochs of the READY set have passed in their loads.
+    package var passedChecks: [String] = []
 
     public init(
         spec: DatasetSpec, columns: [ColumnDefinition] = [], snapshotID: String? = nil, sourceMark: String? = nil,

@@ -33,18 +33,40 @@ extension DatasetSpec {
                 hint: "It has \(existing.definition), which ALTER DATASET … DROP PRIMARY KEY removes.",
                 sqlState: "42P16")
         }
-        guard !allConstraints.contains(where: { $0.name == constraint.name }) else {
-            throw LeibrixError(
-                .duplicateObject, "constraint \"\(constraint.name)\" for dataset \"\(qualifiedName)\" already exists",
-                hint: "Choose another name.")
-        }
+        try requireFree(constraintName: constraint.name)
         guard constraints.count < DatasetConstraint.perDatasetMax else {
             throw LeibrixError(
                 .limitExceeded, "a dataset has at most \(DatasetConstraint.perDatasetMax) declared keys",
                 hint: "Drop one.")
         }
         constraints.append(constraint)
-        if constraint.isPrimary { sourceSchema?.droppedKeyReason = nil }
+        guard constraint.isPrimary else { return }
+        sourceSchema?.droppedKeyReason = nil
+        sourceSchema?.droppedKey = nil
+    }
+
+    func requireFree(constraintName name: String) throws(LeibrixError) {
+        guard constraintNames.contains(name) else { return }
+        throw LeibrixError(
+            .duplicateObject, "constraint \"\(name)\" for dataset \"\(qualifiedName)\" already exists",
+            hint: "Choose another name.")
+    }
+
+    /// Sets the imported primary key aside, since the rows violate it.
+    package mutating func dropImportedKey(because reason: String) {
+        guard var schema = sourceSchema, let place = schema.keys.firstIndex(where: \.isPrimary) else { return }
+        (schema.droppedKey, schema.droppedKeyReason) = (schema.keys.remove(at: place), reason)
+        sourceSchema = schema
+    }
+
+    /// The same spec, with the key that `dropImportedKey` has set aside.
+    package var withImportedKey: DatasetSpec {
+        guard var schema = sourceSchema, let key = schema.droppedKey else { return self }
+        schema.keys.insert(key, at: 0)
+        (schema.droppedKey, schema.droppedKeyReason) = (nil, nil)
+        var restored: DatasetSpec = self
+        restored.sourceSchema = schema
+        return restored
     }
 
     package mutating func dropConstraint(named name: String) {

@@ -14,9 +14,10 @@ extension DatasetSpec {
             ("refresh", refreshMS.map { CalendarDuration(months: 0, milliseconds: $0).description }),
             ("retain", retain?.description), ("shard_by", hashSharding?.column), ("tail", tail?.text),
             ("spread", sharding?.spread), ("refresh_window", selection.refreshWindow?.description),
-            (Self.schemaChangeOption, onSchemaChange?.rawValue),
+            (Self.schemaChangeOption, onSchemaChange?.rawValue), ("ref", selection.ref),
         ]
-        return (texts + FileOptions.names.map { ($0, selection.files.values[$0]) }).compactMap { name, text in
+        let files: [(String, String?)] = FileOptions.names.map { ($0, selection.files.values[$0]) }
+        return (texts + quality.options + files).compactMap { name, text in
             text.map { (name, $0) }
         }
     }
@@ -43,6 +44,8 @@ extension DatasetSpec {
             switch (change.name, change.value.isNull) {
             case ("shard_by", true), ("shards", true), ("spread", false): replaced.formUnion(["shard_by", "shards"])
             case ("shard_by", false), ("shards", false): replaced.insert("spread")
+            case ("ref", false): replaced.insert("snapshot")
+            case ("snapshot", false): replaced.insert("ref")
             case ("time_column", true): replaced.formUnion(["granularity", "time_format"])
             default: break
             }
@@ -70,7 +73,8 @@ extension DatasetSpec {
         }
         var clauses = ["CREATE DATASET " + list([qualifiedName.schema, qualifiedName.name], ".")]
         let keys = constraints.map { "CONSTRAINT \(sqlIdentifierIfNeeded($0.name)) \($0.definition)" }
-        let elements = selection.columns.map(sqlIdentifierIfNeeded) + keys
+        let checks = quality.checks.map { "CONSTRAINT \(sqlIdentifierIfNeeded($0.name)) \($0.definition)" }
+        let elements = selection.columns.map(sqlIdentifierIfNeeded) + keys + checks
         if !elements.isEmpty { clauses.append("(\(elements.joined(separator: ", ")))") }
         clauses.append("FROM " + list(source, "."))
         if let filter = selection.filter { clauses.append("WHERE " + filter) }
@@ -87,6 +91,8 @@ extension DatasetSpec {
         next.indexes = indexes
         if definition.source == source { next.sourceIndexes = sourceIndexes }
         if definition.constraints.isEmpty { next.constraints = constraints }
+        if definition.quality.checks.isEmpty { next.quality.checks = quality.checks }
+        next.quality.refreshGroup = quality.refreshGroup
         next.access = access
         // private = true closes a dataset that was open. No definition opens one.
         if definition.access.isPrivate { next.access.makePrivate() }
@@ -137,6 +143,7 @@ extension DatasetSpec {
             "indexes": indexes.isEmpty ? .null : CatalogSpec.json(indexes),
             "source_indexes": sourceIndexes.isEmpty ? .null : JSON(names: sourceIndexes),
             "constraints": constraints.isEmpty ? .null : .array(constraints.map(\.json)),
+            "quality": quality.json, "ref": .optional(selection.ref),
         ]
         return (all.members ?? []).filter { !$0.value.isNull }
     }
@@ -151,6 +158,7 @@ extension DatasetSpec {
         acceptsFilteredRows = json["accepts_filtered_rows"]?.bool
         dependsOnRowsOnly = json["rows_only"]?.bool ?? false
         postgres = PostgresOptions(names: json["postgres"]?.names ?? [])
+        (quality, selection.ref) = (DatasetQuality(json: json["quality"] ?? .null), json["ref"]?.string)
         trustsStatistics = json["trusts_statistics"]?.bool ?? true
         comments = CatalogSpec.strings(json["comments"])
         indexes = CatalogSpec.strings(json["indexes"])

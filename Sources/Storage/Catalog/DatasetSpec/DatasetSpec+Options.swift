@@ -6,12 +6,12 @@ extension DatasetSpec {
         "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
         "dialect", "on_limit", "private", "tail", "spread", filteredRowsOption, statisticsOption, schemaChangeOption,
         PostgresOptions.typesOption, PostgresOptions.clockOption,
-    ]
+        ] + DatasetQuality.optionNames
     /// What ALTER DATASET sets in place. The others decide what the epochs are, and need a new version.
     public static let alterableNames = [
         "refresh", "retain", "replicas", "fallback", "on_limit", "tail", filteredRowsOption, statisticsOption,
         schemaChangeOption,
-    ]
+        ] + DatasetQuality.optionNames
     package static let filteredRowsOption: String = "accept_filtered_rows"
     package static let statisticsOption: String = "trust_statistics"
     package static let schemaChangeOption: String = "on_schema_change"
@@ -37,6 +37,7 @@ extension DatasetSpec {
         try spec.takeUpkeep(&reader)
         spec.selection = try SourceSelection(&reader, of: spec)
         try spec.takeConstraints(&reader)
+        try spec.takeChecks(&reader)
         spec.postgres = try PostgresOptions(&reader)
         try reader.finish(allowed: optionNames + SourceSelection.optionNames)
         return spec
@@ -56,6 +57,8 @@ extension DatasetSpec {
             case "on_limit": spec.onLimit = nil
             case "retain": spec.retain = nil
             case "tail": spec.tail = nil
+            case "max_shrink": spec.quality.maxShrink = nil
+            case "fresh_within": spec.quality.freshWithin = nil
             case Self.schemaChangeOption: spec.onSchemaChange = nil
             default: throw OptionReader.invalid(option, takes: "a value")
             }
@@ -103,6 +106,7 @@ extension DatasetSpec {
             retain = try reader.duration("retain")
         }
         try takeReplicas(&reader)
+        try quality.takeOptions(&reader)
         if let option = reader.take(Self.schemaChangeOption) {
             guard case .string(let text) = option.value, let action = SchemaChangeAction(rawValue: text.lowercased())
             else { throw OptionReader.invalid(option, takes: "'follow' or 'stop'") }

@@ -46,8 +46,7 @@ public struct DatasetSpec: Sendable, Hashable {
     /// An import has found that its source changes only with the rows of its database, and not with the clock.
     package var dependsOnRowsOnly: Bool = false
     package var postgres = PostgresOptions()
-    /// False where the bounds that its source's files state may be wrong. They are then neither checked nor used.
-    package var trustsStatistics: Bool = true
+    package var quality = DatasetQuality()
     /// Only rows whose time lies in it.
     public var filter: TimeFilter
     /// Every combination of one value a column is an epoch of each period.

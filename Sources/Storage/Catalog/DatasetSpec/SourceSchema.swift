@@ -10,6 +10,8 @@ package struct SourceSchema: Sendable, Hashable {
     package var keys: [DatasetConstraint]
     /// Why the primary key is no longer among them. It quotes no values.
     package var droppedKeyReason: String?
+    /// That key, which comes back with the first load in which it holds. Releases before 0.9 did not keep it.
+    package var droppedKey: DatasetConstraint?
 
     package init(columns: [ColumnDefinition], keys: [DatasetConstraint]) { (self.columns, self.keys) = (columns, keys) }
 }
@@ -18,7 +20,7 @@ extension SourceSchema: ControlRecordCoding {
     package var json: JSON {
         let all: JSON = [
             "columns": .array(columns.map(\.json)), "keys": .array(keys.map(\.json)),
-            "dropped_key": .optional(droppedKeyReason),
+            "dropped_key": .optional(droppedKeyReason), "key_to_restore": droppedKey?.json ?? .null,
         ]
         return .object((all.members ?? []).filter { !$0.value.isNull })
     }
@@ -29,6 +31,7 @@ extension SourceSchema: ControlRecordCoding {
             columns: columns.compactMap { ColumnDefinition(json: $0) },
             keys: keys.compactMap { DatasetConstraint(json: $0) })
         droppedKeyReason = json["dropped_key"]?.string
+        droppedKey = json["key_to_restore"].flatMap { DatasetConstraint(json: $0) }
     }
 }
 

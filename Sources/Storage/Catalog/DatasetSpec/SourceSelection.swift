@@ -3,7 +3,7 @@ internal import Columnar
 
 /// Which columns and rows of its source a dataset has, and how they are read.
 public struct SourceSelection: Sendable, Hashable {
-    static let optionNames = ["columns", "where", "time_format", "refresh_window"] + FileOptions.names
+    static let optionNames = ["columns", "where", "time_format", "refresh_window", "ref"] + FileOptions.names
     private static let filterBytesMax = 16_384
     private static let unixUnits: [String: Int64] = ["unix": 1_000_000, "unix_ms": 1_000, "unix_us": 1]
 
@@ -19,6 +19,8 @@ public struct SourceSelection: Sendable, Hashable {
     /// Whether columns of text files get exact decimals, and widen when later values need it. False in the definitions
     /// of earlier releases, which keep their types.
     public var widensColumns = false
+    /// The branch or tag of an Iceberg table that it follows.
+    package var ref: String?
 
     /// Microseconds in one unit of a numeric time column; nil when `timeFormat` is a pattern.
     public var unixUnitMicros: Int64? { Self.unixUnits[timeFormat ?? "unix"] }
@@ -60,6 +62,12 @@ public struct SourceSelection: Sendable, Hashable {
         // Copies that were loaded at different times would have different old rows.
         guard refreshWindow == nil || spec.timeColumn != nil && spec.sharding == nil && spec.replicas == 1 else {
             throw Self.refreshWindowRefusal
+        }
+        ref = try reader.text("ref")
+        guard ref == nil || spec.snapshot == nil else {
+            throw LeibrixError(
+                .invalidOption, "options \"ref\" and \"snapshot\" exclude each other",
+                hint: "Follow a branch or tag, or stay at one snapshot.")
         }
         var values: [String: String] = [:]
         for name in FileOptions.names { values[name] = try reader.text(name) }

@@ -1,6 +1,7 @@
 import Platform
 internal import Base
 internal import Catalog
+internal import RefreshRules
 internal import Session
 internal import Synchronization
 
@@ -25,7 +26,10 @@ final class FakeDatasets: DatasetAdministration {
     }
     func alterDataset(_ name: String, options: [SpecOption]) async throws(LeibrixError) { note("alter dataset \(name)") }
     func dropDataset(_ name: String) async throws(LeibrixError) { note("drop dataset \(name)") }
-    func refreshDataset(_ name: String) async throws(LeibrixError) { note("refresh dataset \(name)") }
+    func refresh(_ request: RefreshRequest) async throws(LeibrixError) -> [RefreshReceipt] {
+        for target in request.targets { note("refresh dataset \(target.dataset)") }
+        return []
+    }
     func changeAccess(
         _ name: String, _ change: @escaping @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void
     ) async throws(LeibrixError) { note("change access \(name)") }

@@ -99,6 +99,7 @@ export function RelationPage({ state, saved, show, onSaved }: Props) {
     );
   }
 
+  const lastEvent = status.data?.reason ? "successful refresh" : "change";
   return (
     <Dashboard state={state} show={show} origin={{ tenant: user.tenant }} heading={heading} actions={actions}>
       {tip?.text && (
@@ -107,10 +108,11 @@ export function RelationPage({ state, saved, show, onSaved }: Props) {
         </p>
       )}
       <Warnings clauses={notices} />
+      {status.data?.changed_at && <p className="remarks muted">Data as of {moment(status.data.changed_at)} UTC.</p>}
       {(status.data?.stale_since || status.data?.reason) && (
         <p className="warning" role="status">
           <strong>This data may be out of date.</strong>{" "}
-          {status.data.stale_since && `Its last successful refresh was at ${moment(status.data.stale_since)} UTC. `}
+          {status.data.stale_since && `Its last ${lastEvent} was at ${moment(status.data.stale_since)} UTC. `}
           {status.data.reason}
         </p>
       )}

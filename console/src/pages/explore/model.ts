@@ -35,11 +35,13 @@ export interface DatasetStatus {
   time_column: string | null;
   reason: string | null;
   stale_since: string | null;
+  changed_at: string | null;
 }
 
 /** Undefined for a table or a view. */
 export async function datasetStatus(relation: RelationName, tenant: string): Promise<DatasetStatus | undefined> {
-  const sql = "SELECT time_column, reason, stale_since FROM leibrix.datasets WHERE tenant = $1 AND dataset = $2";
+  const sql = `SELECT time_column, reason, stale_since, changed_at FROM leibrix.datasets
+    WHERE tenant = $1 AND dataset = $2`;
   return (await select<DatasetStatus>(sql, tenant, relationTitle(relation)))[0];
 }
 
