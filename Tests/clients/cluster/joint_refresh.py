@@ -4,6 +4,7 @@ joint_refresh.py LEIBRIX FOLDER [server | cluster]
 """
 
 import contextlib
+import datetime as dt
 import random
 import sys
 import threading
@@ -17,7 +18,11 @@ from imports import iceberg
 import pyarrow as pa
 
 program, folder = sys.argv[1:3]
-ROUNDS = sized(16, 200)
+ROUNDS = sized(8, 200)
+LAYOUTS = {
+    "sharded": "shard_by = 'id', shards = 2",
+    "spread": "time_column = 'day', granularity = 'day', spread = 'round-robin'",
+}
 JOIN = "SELECT min(a.night), max(a.night), min(b.night), max(b.night), count(*) FROM a JOIN b USING (id)"
 
 
@@ -31,7 +36,8 @@ class Pipeline:
 
     @staticmethod
     def rows(night, amount=1):
-        return pa.table({"id": range(4), "night": [night] * 4, "amount": [amount] * 4})
+        days = [dt.date(2024, 1, 1 + number) for number in range(4)]
+        return pa.table({"id": range(4), "day": days, "night": [night] * 4, "amount": [amount] * 4})
 
     def write(self, night, bad=None):
         for name, table in self.tables.items():
@@ -56,7 +62,7 @@ def joins(connectors, seen):
     def run(connect):
         while not stop.wait(0.05):
             with contextlib.suppress(psycopg.Error, OSError), connect() as link:
-                while not stop.wait(0.02):
+                while not stop.wait(sized(0.02, 0.05)):
                     seen.append(link.execute(JOIN).fetchone())
 
     threads = [threading.Thread(target=run, args=(connect,)) for connect in connectors]
@@ -86,7 +92,7 @@ def nights(pipeline, connect, connectors, kill, restart):
             bad = dice.choice("ab") if night % 3 == 0 else None
             bad_nights |= {night} if bad else set()
             pipeline.write(night, bad)
-            if night % sized(8, 20) == 0:
+            if night % sized(4, 20) == 0:
                 killer = threading.Timer(dice.random() * 0.3, kill, [dice])
                 killer.start()
                 failure(refresh)
@@ -145,26 +151,42 @@ def late_copy(cluster, pipeline):
     everywhere(cluster, (1000,) * 4 + (1,))
 
 
-def shards(cluster):
-    source, link = Pipeline(f"{cluster.lake}/sharded"), cluster.connect("acme")
-    link.execute(f"CREATE CATALOG other WITH (type = 'iceberg', uri = '{source.path}')")
-    link.execute("""CREATE DATASET s (CHECK (amount > 0)) FROM other.ns.a
-        WITH (shard_by = 'id', shards = 2, replicas = 1, max_shrink = '10%'); REFRESH DATASET s""")
-    equal(failure(link.execute, "REFRESH DATASET a, s").sqlstate, "0A000")
-    equal(failure(link.execute, "ALTER DATASET s ADD CHECK (id > 0)").sqlstate, "23514")
+def parts(cluster, name, layout):
+    source, link = Pipeline(f"{cluster.lake}/{name}"), cluster.connect("acme")
+    link.execute(f"CREATE CATALOG {name} WITH (type = 'iceberg', uri = '{source.path}')")
+    link.execute(f"""CREATE DATASET {name} (CHECK (amount > 0)) FROM {name}.ns.a
+        WITH ({layout}, replicas = 1, max_shrink = '10%'); REFRESH DATASET {name}""")
+    equal(failure(link.execute, f"REFRESH DATASET a, {name}").sqlstate, "0A000")
+    equal(failure(link.execute, f"ALTER DATASET {name} ADD CHECK (id > 0)").sqlstate, "23514")
     for rows in source.rows(1, -1), source.rows(1).slice(0, 1):
         source.tables["a"].overwrite(rows)
-        equal((failure(link.execute, "REFRESH DATASET s").sqlstate, one(link, "SELECT count(*) FROM s")), ("23514", 4))
-    equal(link.execute("REFRESH DATASET s FORCE RETURNING *").fetchone()[2:4], (4, 1))
+        equal(failure(link.execute, f"REFRESH DATASET {name}").sqlstate, "23514")
+        equal(one(link, f"SELECT sum(amount) FROM {name}"), 4)
+    equal(link.execute(f"REFRESH DATASET {name} FORCE RETURNING *").fetchone()[2:4], (4, 1))
+
+
+def at_a_follower():
+    pipeline, url = Pipeline(f"{folder}/followed"), f"file://{folder}/archive"
+    with Server(program, f"{folder}/primary", "--archive-url", url, "--archive-interval", "100ms") as primary:
+        pipeline.define(primary, "WITH (max_shrink = '25%')")
+        with Server(program, f"{folder}/follower", "--follow", url, "--archive-interval", "100ms") as follower:
+            until(lambda: not failure(follower.execute, JOIN))
+            for night, names, size in (1, "a, b", 4), (2, "a, b FORCE", 2), (3, "a FORCE; REFRESH DATASET b FORCE", 1):
+                for table in pipeline.tables.values():
+                    table.overwrite(pipeline.rows(night).slice(0, size))
+                primary.execute(f"REFRESH DATASET {names}")
+                until(lambda want=(night,) * 4 + (size,): follower.execute(JOIN).fetchone() == want)
 
 
 if sys.argv[3:] != ["cluster"]:
     check("on a server", on_a_server)
+    check("a follower of the archive gets what its primary has published or forced", at_a_follower)
 if sys.argv[3:] != ["server"]:
     with Cluster(program, f"{folder}/cluster") as cluster:
         admin, pipeline = cluster.tenant("acme", "isolation = 'process'"), Pipeline(f"{cluster.lake}/ice")
         check("at each worker, and through the gateway", partial(in_a_cluster, cluster, admin, pipeline))
         check("a late copy gets the published snapshots, also forced ones", partial(late_copy, cluster, pipeline))
-        check("shards have checks, max_shrink and FORCE, and no joint refresh", partial(shards, cluster))
+        for name, layout in LAYOUTS.items():
+            check(f"a {name} dataset has checks, max_shrink and FORCE", partial(parts, cluster, name, layout))
 
 done()

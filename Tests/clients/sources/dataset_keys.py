@@ -201,6 +201,12 @@ def _():
         small.execute("ALTER DATASET t ADD PRIMARY KEY (id)")
         write(lake, {"large/part-9.parquet": day(9, 20_000)})
         refused(small, "REFRESH DATASET t", "23505")
+        refused(small, "ALTER DATASET t ADD CHECK (day > '2024-01-01')", "23514", "20000 rows")
+        small.execute("ALTER DATASET t DROP PRIMARY KEY")
+        write(lake, {"large/part-9.parquet": day(9, 0)})
+        small.execute("REFRESH DATASET t; ALTER DATASET t ADD CHECK (id >= 0)")
+        write(lake, {"large/part-1.parquet": day(1, -3, 20_000)})
+        refused(small, "REFRESH DATASET t", "23514", "3 rows")
 
 
 done()

@@ -17,6 +17,7 @@ from own_cluster import get, one
 from own_server import Server, refusal
 
 import pyarrow as pa
+from deltalake import write_deltalake
 from pyiceberg.schema import Schema
 from pyiceberg.types import LongType, NestedField
 
@@ -201,6 +202,17 @@ with Server(program, folder) as server:
             orders.manage_snapshots().create_branch(audited, "main").commit()
             waiting.result()
         equal(count(admin, "orders"), 8)
+
+    @checked
+    def _():
+        """so is a Delta table's version"""
+        write_deltalake(f"{folder}/delta/t", ids(1))
+        admin.execute(f"CREATE DATASET versions FROM {catalog(admin, type='delta', uri=f'{folder}/delta')}.t")
+        admin.execute("REFRESH DATASET versions")
+        for _ in range(2):
+            write_deltalake(f"{folder}/delta/t", ids(1), mode="append")
+        equal([receipts(admin, names)[0]["rows_after"] for names in ("versions SNAPSHOT 1", "versions")], [2, 3])
+        refused(admin, "REFRESH DATASET versions SNAPSHOT 1", "72000")
 
     @checked
     def _():

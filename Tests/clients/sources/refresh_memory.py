@@ -38,6 +38,18 @@ with Server(program, f"{folder}/server", "--dataset-memory=1MB") as server:
 
     @checked
     def _():
+        """two datasets that fill most of the budget are refreshed together"""
+        for table in "ab":
+            fill(table, 40, 1)
+        names = [load(server, f"{source}.{table}") for table in "ab"]
+        for table in "ab":
+            fill(table, 40, 2)
+        server.execute(f"REFRESH DATASET {', '.join(names)}")
+        equal([version(server, name) for name in names], [2, 2])
+        drop(server, *names)
+
+    @checked
+    def _():
         """a dataset at 80% is refreshed, reloaded and replaced beside its readers, but does not outgrow the budget"""
         fill("t", 80, 1)
         name, reader = load(server, f"{source}.t"), server.connect()

@@ -110,19 +110,19 @@ final class ArchiveKeeper: Sendable {
     // MARK: A follower's definitions
 
     private func apply(_ change: FollowerStore.Change) {
-        let datasets = parts.datasets
         if !change.writes.isEmpty {
             let before = databases
             parts.follow(change.writes)
             for name in before.subtracting(databases) { drop(name) }
         }
-        var outdated = Set(change.refreshed)
+        parts.datasets.notePrimaryMarks(change.refreshed)
+        var outdated = Set(change.refreshed.keys)
         for case .put(.dataset(let record)) in change.writes where record.flippedMicros == nil {
             outdated.insert(record.spec.key)
         }
         // A failure shows in leibrix.datasets.
         for key in outdated {
-            Task { try? await datasets.refreshDataset(tenant: key.tenant, name: key.name, wait: false) }
+            Task { try? await parts.datasets.refreshDataset(tenant: key.tenant, name: key.name, wait: false) }
         }
     }
 

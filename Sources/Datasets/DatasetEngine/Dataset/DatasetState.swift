@@ -54,6 +54,7 @@ struct DatasetState: Sendable {
     var shardedEpochs: [EpochRecord] = []
     /// Of a sharded dataset: makes `published` again, for another name.
     var makeShardedSnapshot: (@Sendable (_ name: String) throws(LeibrixError) -> RelationSnapshot)?
+    var primaryMark = PrimaryMark()
 
     init(record: DatasetRecord, generation: Int64, nowMS: Int64) {
         self.record = record

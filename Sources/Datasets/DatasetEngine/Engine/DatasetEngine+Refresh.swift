@@ -70,7 +70,7 @@ extension DatasetEngine {
         }
         guard !begun.isEmpty else { return }
         pollPool.start(for: catalog.key) { [self] in
-            for (spec, _) in begun { configuration.willRefresh(spec.key) }
+            beginRefresh(of: begun.map(\.spec.key))
             let polls = (try? loader.poll(all: begun.map(\.spec), catalog)) ?? []
             for (place, (spec, generation)) in begun.enumerated() {
                 if place < polls.count, let poll = polls[place] {
@@ -132,7 +132,7 @@ extension DatasetEngine {
     private func refresh(_ key: TenantName, _ generation: Int64, isForced: Bool, _ poll: Loader.Poll?) {
         // Who waits for a dataset that was dropped was told by DROP.
         guard let dataset = try? requireDataset(key, generation: generation) else { return }
-        if poll == nil { configuration.willRefresh(key) }
+        if poll == nil { beginRefresh(of: [key]) }
         let replacement = dataset.replacement?.revision == dataset.spec.revision ? nil : dataset.replacement
         let source = (replacement ?? dataset.spec).catalog
         let catalog: CatalogSpec
@@ -202,6 +202,7 @@ extension DatasetEngine {
             case .success where keepsSnapshot: break
             case .success:
                 (dataset.failure, dataset.confirmedMicros) = (nil, nowMicros)
+                dataset.primaryMark.refreshSucceeded()
                 dataset.schedule.succeeded(now)
             case .failure(let error):
                 dataset.hasOnlyFailedReplacement = dataset.replacement != nil && dataset.staleSinceMicros == nil

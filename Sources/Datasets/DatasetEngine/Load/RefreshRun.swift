@@ -81,6 +81,10 @@ struct RefreshRun: Sendable {
     private func wantedMark(_ dataset: DatasetState) -> String? {
         if let joint { return joint.wantedMark(of: key) }
         if isUpgradeCheck { return dataset.record.polledMark }
+        // A follower does not measure what its primary has published, so it must not read anything later.
+        if dataset.spec.quality.maxShrink != nil, let mark = dataset.primaryMark.followed {
+            return LoadMark(mark).source
+        }
         // Moving epochs in and out of memory is no reason to leave the snapshot.
         if !isForced, dataset.spec.refreshMS == nil, dataset.failure == nil, dataset.isPartial,
             !dataset.record.awaitsReload

@@ -4,7 +4,7 @@
 // dataset after another on one thread, and publishes them in one flip.
 //
 // The datasets remember their group. Afterwards, whatever would refresh one of them unasked is a joint refresh too, and
-// aims at the published snapshots: a replica that catches up, a load of damaged files, epochs that move into memory.
+// aims at the published snapshots: a replica or follower that catches up, damaged files, epochs that move into memory.
 // Otherwise it would bring one dataset's newer rows alone. Only a `refresh` period and REFRESH go further.
 internal import Base
 internal import Catalog
@@ -83,7 +83,7 @@ final class JointRefresh: @unchecked Sendable {
     private func isBehind(_ key: TenantName) -> Bool {
         guard let dataset = try? engine.requireDataset(key) else { return false }
         let own: String? = dataset.record.sourceMark
-        return dataset.published == nil || dataset.schedule.failures > 0
+        return dataset.published == nil || dataset.schedule.failures > 0 || dataset.primaryMark.heard != nil
             || engine.configuration.readyMark(key) ?? own != own
     }
 
@@ -96,7 +96,7 @@ final class JointRefresh: @unchecked Sendable {
     private func run() {
         let endTurn: @Sendable () -> Void = engine.configuration.awaitLoadTurn()
         // Before the marks are read: the leader then refuses a set that was outdated by that time.
-        for key in keys { engine.configuration.willRefresh(key) }
+        engine.beginRefresh(of: keys)
         let looksForNewRows: Bool = isRequested || keys.contains(where: isBehind)
         if !isRequested { marks = publishedMarks() }
         let fullRefreshes: [Int] = keys.map { key in engine.state.withLock { $0.datasets[key]?.fullRefreshes.done ?? 0 }
@@ -154,10 +154,11 @@ final class JointRefresh: @unchecked Sendable {
     private func publishedMarks() -> [TenantName: String] {
         func read() -> [TenantName: String] {
             var marks: [TenantName: String] = [:]
-            for case let record? in keys.map(engine.record) {
-                let key: TenantName = record.spec.key
-                guard let mark = (engine.configuration.readyMark(key) ?? record.sourceMark).map({ LoadMark($0) }),
-                    mark.revision >= record.spec.definitionRevision
+            for key in keys {
+                guard let dataset = try? engine.requireDataset(key) else { continue }
+                let elsewhere: String? = engine.configuration.readyMark(key) ?? dataset.primaryMark.followed
+                guard let mark = (elsewhere ?? dataset.record.sourceMark).map({ LoadMark($0) }),
+                    mark.revision >= dataset.spec.definitionRevision
                 else { continue }
                 marks[key] = mark.source
             }

@@ -12,7 +12,7 @@ extension RefreshRun {
         let own: String? = dataset.record.sourceMark
         let served: String? = engine.configuration.readyMark(spec.wholeKey ?? key) ?? own
         if let accepted = dataset.spec.quality.shrinkAcceptedAfter, accepted == served { return }
-        guard spec.selectsSameRows(as: dataset.spec) else { return }
+        guard spec.selectsSameRows(as: dataset.spec), dataset.primaryMark.followed == nil else { return }
         // A copy that is behind is measured against what the cluster serves, which FORCE may have let through.
         let isBehind: Bool = engine.configuration.readyMark(key) ?? own != own
         let before: [EpochRecord] = (isBehind ? engine.configuration.readyEpochs(key) : nil) ?? dataset.ready

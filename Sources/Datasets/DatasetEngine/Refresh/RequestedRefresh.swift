@@ -56,6 +56,8 @@ package struct RequestedRefresh: Sendable {
         let records: [DatasetRecord] = try keys.map { (key) throws(LeibrixError) in
             try engine.requireDataset(key).record
         }
+        // This server was promoted, if it has such marks.
+        engine.state.withLock { for key in keys { $0.datasets[key]?.primaryMark = PrimaryMark() } }
         let group: [Int64] = isGroup ? records.map(\.id).sorted() : []
         let draft = DefinitionDraft()
         for record in records {

@@ -8,8 +8,8 @@ package final class FollowerStore: ControlStore {
     /// What the engines are to be told.
     package struct Change: Sendable {
         package var writes: [ControlWrite] = []
-        /// Datasets that the primary has loaded anew.
-        package var refreshed: [TenantName] = []
+        /// Datasets that the primary has loaded anew, with the marks of its READY sets.
+        package var refreshed: [TenantName: String] = [:]
     }
 
     private struct Position {
@@ -77,10 +77,11 @@ package final class FollowerStore: ControlStore {
                 known.number = latest.number
             }
             if head.sourceMarks.contains(where: { known.sourceMarks[$0.key] != $0.value }) {
-                change.refreshed = try local.load().datasets.filter { name, own in
+                for (name, own) in try local.load().datasets {
                     let path = ControlKey.dataset(name).path
-                    return head.sourceMarks[path].map { $0 != known.sourceMarks[path] && $0 != own.sourceMark } ?? false
-                }.map(\.key)
+                    guard let mark = head.sourceMarks[path], mark != known.sourceMarks[path] else { continue }
+                    if mark != own.sourceMark { change.refreshed[name] = mark }
+                }
                 // Workers take turns with the head, and each knows the marks of its own datasets.
                 known.sourceMarks.merge(head.sourceMarks) { $1 }
             }
