@@ -213,15 +213,18 @@ let rooms: [Room] = [
         "ObjectStore", "StreamHost",
     ]),
     Room(4, "Query/QueryChecks", uses: ["Backoff", "Platform", "Columnar", "Caching", "DuckDBKit"]),
+    Room(4, "Query/Usage", uses: ["Base", "Platform", "Columnar", "Catalog", "ControlStore", "DuckDBKit", "QueryChecks"]),
     Room(4, "Query/QueryRouter", uses: ["Base", "Platform", "Columnar", "Caching", "Doorway", "DuckDBKit", "Acceleration", "QueryChecks"]),
     Room(4, "Query/StoredSubqueries", uses: ["Caching", "Scheduling", "Base", "Platform", "Columnar", "DuckDBKit", "ColumnStore", "Acceleration"]),
     Room(4, "Query/Recipes", uses: ["Base", "Platform", "Columnar", "Catalog", "ColumnStore", "QueryChecks"]),
     Room(4, "Query/QueryExecution", uses: [
         "Doorway", "Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "Acceleration", "QueryChecks",
         "PostgresInput", "QueryRouter", "Recipes", "Scheduling", "StoredSubqueries",
+        "FairShare", "Usage",
     ]),
     Room(4, "SQL/SessionBasics", uses: [
         "RefreshRules",
+        "Tracing", "Usage",
         "Acceleration", "Analyzer", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "DatasetEngine",
         "Doorway", "DuckDBKit", "Platform", "PostgresInput", "QueryExecution", "QueryRouter", "SQLPlanning",
         "SQLSyntax", "StreamHost", "TableEngine",
@@ -452,6 +455,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Storage/ArchiveTests", [
         "Archive", "TableEngine", "WriteAheadLog", "ControlStore", "Catalog", "Columnar", "Base", "Platform",
     ]),
+    ("Query/UsageTests", ["Usage", "QueryChecks", "ControlStore", "Catalog", "Columnar", "Base", "Platform"]),
     ("Storage/AuditTests", ["Audit", "Catalog", "Columnar", "Base", "Platform"]),
     ("Storage/ColumnStoreTests", ["ColumnStore", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Storage/CatalogTests", ["Catalog", "ControlStore", "ProcessLink", "Base", "Columnar", "Platform"]),
@@ -562,8 +566,8 @@ let specialized: Set = [
     "Base", "Platform", "Columnar", "Reactor", "Doorway", "ValueFormats", "PostgresDoor", "LearnedIndex", "Caching",
 ]
 let crossModule: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
-/// Small targets that simulations run for hours of their own time, or that look at every byte of a file. Assertions stay.
-let simulated: Set = ["Platform", "Coordination", "TextFiles"]
+/// Small targets that simulations run for hours of their own time, or that see every byte or statement. Assertions stay.
+let simulated: Set = ["Platform", "Coordination", "TextFiles", "Usage"]
 let optimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 /// Loops over rows, which call generic functions of other files: unspecialized they take a hundred times as long.
 let rowLoops: Set<String> = ["Base", "Columnar", "ScanKernels", "ColumnStore", "CheckpointSegments"]

@@ -1,5 +1,5 @@
 # Prometheus alert rules. Scrape /metrics of every process in a job whose name begins with "leibrix".
-# Alerts that name a dataset, mirror, source, stream or sink need an administrator's basic_auth in that job.
+# Alerts that name a tenant, role, dataset, mirror, source, stream or sink need an administrator's basic_auth in that job.
 groups:
   - name: leibrix
     rules:
@@ -214,6 +214,15 @@ groups:
         annotations:
           summary: "The 95th percentile is {{ $value | humanizeDuration }} on {{ $labels.instance }}"
           description: Look for slow statements, and for the route "source", in leibrix.queries.
+      - alert: LeibrixLatencyTargetMissed
+        expr: |
+          sum by (job, tenant, role) (rate(leibrix_latency_target_misses_total[5m]))
+            / sum by (job, tenant, role) (rate(leibrix_latency_target_queries_total[5m])) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The p95 of {{ or $labels.role $labels.tenant }} misses its latency_target"
+          description: leibrix.usage has the time that its queries waited, and leibrix.query_shapes the slow ones.
       - alert: LeibrixStatementsQueued
         expr: leibrix_statements_waiting > 0
         for: 10m

@@ -54,6 +54,9 @@ package final class MachineShare: Sendable {
         }
     }
 
+    /// The server's and its tenants'.
+    package var processes: Set<Int32> { state.withLock { Set($0.members.keys) } }
+
     /// Whether `sample` still has to be called.
     package var isShared: Bool {
         state.withLock { $0.members.count > 1 || !$0.givingWay.isEmpty || ProcessUsage.own[.isBackgroundPaused] != 0 }

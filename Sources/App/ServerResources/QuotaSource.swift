@@ -38,7 +38,7 @@ package enum QuotaSource: Sendable {
             .init("processors", .varchar), .init("memory_limit_bytes", .bigInt),
             .init("max_cpu_time_ms", .bigInt), .init("on_limit", .varchar), .init("auto_suspend_ms", .bigInt),
             .init("resume_wait_ms", .bigInt), .init("state", .varchar), .init("kept_awake_by", .varchar),
-            .init("process_memory_bytes", .bigInt), .init("cpu_time_ms", .bigInt),
+            .init("process_memory_bytes", .bigInt), .init("cpu_time_ms", .bigInt), .init("latency_target_ms", .bigInt),
         ]
         return SystemTable(schema: table.schema, name: table.name, columns: table.columns + columns) {
             () throws(LeibrixError) in
@@ -57,7 +57,7 @@ package enum QuotaSource: Sendable {
                     .optional(tenant.autoSuspendMS), .optional(waitMS), .optional(status[3].string),
                     .optional(status[4].string), .optional(status[5].integer), .optional(status[6].integer),
                 ]
-                return row + quotas + enforced + process
+                return row + quotas + enforced + process + [.optional(tenant.latencyTargetMS)]
             }
         }
     }

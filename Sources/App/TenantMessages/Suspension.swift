@@ -12,7 +12,6 @@ package import Base
 package import Catalog
 package import Columnar
 internal import Platform
-internal import RelationDescriptions
 
 package struct Suspension: Sendable {
     package struct Summary: Sendable {
@@ -110,14 +109,7 @@ package struct Suspension: Sendable {
         let bytes: [UInt8]? =
             content.map { Array($0.dropFirst(range.lowerBound).prefix(range.count)) }
             ?? (try? File(path, .read).read(range.count, at: contentOffset + range.lowerBound))
-        guard let bytes, let stored = try? JSON.parse(utf8: bytes), let names = stored["columns"]?.array,
-            let rows = stored["rows"]?.array
-        else { return nil }
-        let places: [Int?] = table.columns.map { names.firstIndex(of: .string($0.name)) }
-        let coded: [JSON] = rows.compactMap(\.array).filter { $0.count == names.count }.map { row in
-            .array(places.map { $0.map { row[$0] } ?? .null })
-        }
-        return table.rows(coded: .array(coded))
+        return bytes.flatMap { try? JSON.parse(utf8: $0) }.flatMap(table.rows(stored:))
     }
 }
 

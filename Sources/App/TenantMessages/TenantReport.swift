@@ -26,6 +26,9 @@ package struct TenantReport: Sendable {
         package var buckets: [Int]
         var seconds: Double
 
+        /// It is one of `UsageLog.metrics`, which only users who have logged in may see.
+        package var namesTenant: Bool { labels.first?.name == "tenant" }
+
         package var key: String { name + labels.map { "\u{1}\($0.name)=\($0.value)" }.joined() }
     }
 

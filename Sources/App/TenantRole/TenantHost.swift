@@ -89,6 +89,7 @@ public final class TenantHost: Sendable {
         case "roles":
             let now = try current()
             return .optional(try argument.string.flatMap { (role) throws(LeibrixError) in try now.parts.tenants.ownObject(naming: role, in: [now.tenant]) })
+        case "save": try current().parts.history.save()
         case "rows":
             return try current().parts.systemTable(argument.string ?? "", of: try current().tenant)?.coded() ?? []
         default: throw LeibrixError(.notSupported, "a tenant's process does not know \(name)")
@@ -228,7 +229,7 @@ extension ServerParts {
         // On a worker, definitions are in the cluster's store.
         if let homes = tenants.homes { report.isEmpty = homes.isEmpty && report.residentBytes == 0 }
         report.damagedTables = tenants.damagedTableCount
-        report.counts = metrics.counts
+        report.counts = metrics.counts + sql.queries.usage.metrics.counts
         return report
     }
 }

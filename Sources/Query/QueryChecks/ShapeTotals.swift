@@ -1,6 +1,6 @@
 package import Columnar
 
-/// What each statement shape of a database has cost: the rows of leibrix.query_shapes.
+/// What each statement shape has cost: the rows of leibrix.query_shapes.
 package struct ShapeTotals: Sendable {
     package struct Run: Sendable {
         let cpuNanos: Int
@@ -25,6 +25,7 @@ package struct ShapeTotals: Sendable {
         let text: String
         var slowestText: String = ""
         var slowestVisitor: String?
+        var slowestMicros: Int64 = 0
     }
 
     package static let columns: [DataType.Field] = [
@@ -32,13 +33,14 @@ package struct ShapeTotals: Sendable {
         .init("cpu_ms", .double), .init("mean_elapsed_ms", .double), .init("max_elapsed_ms", .double),
         .init("route", .varchar), .init("obstacle", .varchar), .init("query", .varchar),
         .init("page", .varchar), .init("visitor", .varchar), .init("slowest_query", .varchar),
+        .init("slowest_at", .timestampTZ),
     ]
 
     private var totals: [ShapeRun.Origin: Total] = [:]
 
     package init() {}
 
-    package mutating func add(_ run: Run, of sender: ShapeRun.Origin, text: String) {
+    package mutating func add(_ run: Run, of sender: ShapeRun.Origin, text: String, atMicros now: Int64 = 0) {
         // A tile has one row for all visitors of its page.
         var origin: ShapeRun.Origin = sender
         origin.visitor = nil
@@ -49,7 +51,9 @@ package struct ShapeTotals: Sendable {
         var total = totals[origin] ?? Total(last: run, text: String(text.prefix(CheckLimits.totaledTextLengthMax)))
         (total.calls, total.cpuNanos, total.last) = (total.calls + 1, total.cpuNanos + run.cpuNanos, run)
         total.elapsedNanos += run.elapsedNanos
-        if run.elapsedNanos >= total.longestNanos { (total.slowestText, total.slowestVisitor) = (text, sender.visitor) }
+        if run.elapsedNanos >= total.longestNanos {
+            (total.slowestText, total.slowestVisitor, total.slowestMicros) = (text, sender.visitor, now)
+        }
         total.longestNanos = max(total.longestNanos, run.elapsedNanos)
         totals[origin] = total
     }
@@ -68,6 +72,7 @@ package struct ShapeTotals: Sendable {
             let texts: [String?] = [total.text, origin.page, total.slowestVisitor, total.slowestText]
             let examples: [Value] = texts.map { $0.map(Value.string) ?? .null }
             return names + [Value.integer(Int64(total.calls))] + times + last + examples
+                + [Value.timestampTZ(total.slowestMicros)]
         }
     }
 }

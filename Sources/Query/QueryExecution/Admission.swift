@@ -1,11 +1,14 @@
 // The owner of an engine's threads. All blocking work of statements takes turns here: planning, reading, writing, DDL.
 //
 // A turn is one piece of work, such as a statement's start with its first rows, a further group of batches, or a portion
-// of a write. A session waits for one turn at a time, so first come, first served is fair between sessions. A thread
+// of a write. Roles take turns, and so do the sessions of a role, since each waits for one turn at a time. A role that
+// gives way to others (`RoleTurns`) gets half of the threads at most, and those have a lower priority. A thread
 // that ends a turn takes the next one of its lane itself. That is why the pool is private: work that was queued there
 // would never run while a lane's queue stays filled.
 package import Base
+internal import FairShare
 package import Platform
+internal import Usage
 
 package final class Admission: Sendable {
     /// Each lane has its own threads and queue, so long statements delay neither of the other two.
@@ -23,15 +26,43 @@ package final class Admission: Sendable {
         /// Called instead of `run`.
         let refuse: @Sendable (LeibrixError) -> Void
         var number: UInt64 = 0
+        var role: Int = 0
+        var queuedAtNanos: UInt64 = 0
+        var givesWay: Bool = false
     }
 
     private struct LaneState {
         let runningMax: Int
         var running: Int = 0
         /// What has left it is freed by who took it: a statement's end may want to start work here.
-        var queue: ShortFirstQueue<Turn> = ShortFirstQueue()
+        var queue: FairQueue<Turn> = FairQueue()
+        var roles: RoleTurns = RoleTurns()
 
         var hasRoom: Bool { running < runningMax }
+
+        func hasRoom(for role: Int) -> Bool {
+            hasRoom && (!roles.givesWay(role) || roles.running(role) < max(runningMax / 2, 1))
+        }
+
+        mutating func begin(_ turn: inout Turn, at now: UInt64) {
+            running += 1
+            roles.begin(turn.role, atNanos: now)
+            turn.givesWay = roles.givesWay(turn.role)
+        }
+
+        /// More than one only after a role has stopped giving way.
+        mutating func takeWaiting(at now: UInt64) -> [Turn] {
+            var turns: [Turn] = []
+            while queue.count > 0 {
+                var waiting: FairQueue<Turn> = exchange(&queue, with: FairQueue())
+                let next: Turn? = waiting.popFirst(where: hasRoom(for:))
+                queue = waiting
+                guard var turn = next else { break }
+                begin(&turn, at: now)
+                turns.append(turn)
+            }
+            return turns
+        }
     }
 
     private struct State {
@@ -48,6 +79,8 @@ package final class Admission: Sendable {
     private let queueMax: Int
     private let queueFull: LeibrixError
     private let pool: BlockingPool
+    /// A thread cannot raise its priority again, so turns that give way have their own.
+    private let lowPool: BlockingPool
     private let state: Lock<State>
 
     /// `queueFull` is the error for a statement that finds `queueMax` others waiting.
@@ -55,6 +88,7 @@ package final class Admission: Sendable {
         (self.runningMax, self.queueMax, self.queueFull) = (runningMax, queueMax, queueFull)
         let threads: [Int] = [runningMax, runningMax, ExecutionLimits.reservedThreads]
         pool = BlockingPool(name: name, threads: threads.reduce(0, +), priority: priority)
+        lowPool = BlockingPool(name: name + "-low", threads: runningMax, priority: .rollups)
         state = Lock(State(lanes: threads.map { LaneState(runningMax: $0) }))
     }
 
@@ -99,66 +133,87 @@ package final class Admission: Sendable {
         submit(Turn(control: nil, run: body, refuse: { _ in }), to: .endings, isLong: false, isBounded: false)
     }
 
-    private func submit(_ turn: Turn, to wanted: Lane, isLong: Bool, isBounded: Bool) {
+    private func submit(_ wanting: Turn, to wanted: Lane, isLong: Bool, isBounded: Bool) {
         enum Decision {
-            case run(Lane)
+            case run(Lane, Turn)
             case wait, stopped, full
         }
+        let (meter, now): (UsageMeter?, UInt64) = (wanting.control?.meter, Clock.system.monotonicNanos())
         let decision: Decision = state.withLock { state in
-            let lane: Lane = wanted == .reserve && state[.statements].hasRoom ? .statements : wanted
-            if state[lane].hasRoom {
-                state[lane].running += 1
-                return .run(lane)
+            var turn: Turn = wanting
+            // Endings free what others wait for, so they never give way.
+            turn.role = wanted == .endings ? 0 : meter?.turnKey ?? 0
+            let lane: Lane = wanted == .reserve && state[.statements].hasRoom(for: turn.role) ? .statements : wanted
+            if lane == .statements {
+                // Otherwise an open console would slow down every heavy role. Administrators have the reserve.
+                state[lane].roles.arrive(turn.role, isProtected: meter?.isOfAdministrator == false, atNanos: now)
+            }
+            if state[lane].hasRoom(for: turn.role) {
+                state[lane].begin(&turn, at: now)
+                return .run(lane, turn)
             }
             if isBounded, lane == .statements, state[lane].queue.count >= queueMax { return .full }
             state.next += 1
-            var queued: Turn = turn
-            queued.number = state.next
+            (turn.number, turn.queuedAtNanos) = (state.next, now)
             // This happens under the lock, or the turn could be over first and the statement's next wait be replaced.
             let isLive: Bool = turn.control?.wait { [number = state.next] in self.abandon(number, in: lane) } ?? true
             guard isLive else { return .stopped }
-            state[lane].queue.append(queued, isLong: isLong)
+            state[lane].queue.append(turn, role: turn.role, isLong: isLong)
             return .wait
         }
         switch decision {
-        case .run(let lane): pool.start { [run = turn.run] in self.work(run, in: lane) }
+        case .run(let lane, let turn): start(turn, in: lane)
         case .wait: break
-        case .stopped: Self.refuseStopped(turn)
-        case .full: turn.refuse(queueFull)
+        case .stopped: Self.refuseStopped(wanting)
+        case .full: wanting.refuse(queueFull)
         }
     }
 
-    /// Runs one turn and then those that wait in its lane, until none does.
-    private func work(_ first: @Sendable () -> Void, in lane: Lane) {
-        Self.counted(first)
-        while let next = takeNext(in: lane) {
-            _ = next.control?.wait(nil)
-            Self.counted(next.run)
+    private func start(_ turn: Turn, in lane: Lane) {
+        (turn.givesWay ? lowPool : pool).start { self.work(turn, in: lane) }
+    }
+
+    /// Runs one turn and then those that wait in its lane, until none does that has this thread's priority.
+    private func work(_ first: Turn, in lane: Lane) {
+        var next: Turn? = first
+        while let turn = next.take() {
+            let now: UInt64 = Self.counted(turn)
+            let waiting: [Turn] = state.withLock { state in
+                state[lane].running -= 1
+                state[lane].roles.end(turn.role, atNanos: now)
+                return state[lane].takeWaiting(at: now)
+            }
+            for other in waiting {
+                _ = other.control?.wait(nil)
+                Self.chargeWait(of: other)
+                if next == nil, other.givesWay == first.givesWay { next = other } else { start(other, in: lane) }
+            }
         }
     }
 
-    /// Other tenants' background work gives way to what is counted here.
-    private static func counted(_ turn: @Sendable () -> Void) {
+    /// Other tenants' background work gives way to what is counted here. Returns the time of the turn's end.
+    private static func counted(_ turn: Turn) -> UInt64 {
         let (usage, begun): (ProcessUsage, UInt64) = (.own, Clock.system.monotonicNanos())
         usage.add(1, to: .runningStatements)
         ProcessActivity.note()
-        turn()
-        usage.add(Int(Clock.system.monotonicNanos() - begun), to: .statementNanos)
+        turn.run()
+        let ended: UInt64 = Clock.system.monotonicNanos()
+        turn.control?.chargeTurn(elapsedNanos: ended - begun)
+        usage.add(Int(ended - begun), to: .statementNanos)
         usage.add(-1, to: .runningStatements)
         ProcessActivity.note()
+        return ended
     }
 
-    private func takeNext(in lane: Lane) -> Turn? {
-        state.withLock { state in
-            let turn: Turn? = state[lane].queue.popFirst()
-            if turn == nil { state[lane].running -= 1 }
-            return turn
-        }
+    private static func chargeWait(of turn: Turn) {
+        turn.control?.meter?.add(queuedNanos: Clock.system.monotonicNanos() - turn.queuedAtNanos)
     }
 
     /// Takes a stopped statement out of the queue, if it is still there.
     private func abandon(_ number: UInt64, in lane: Lane) {
-        if let turn = state.withLock({ $0[lane].queue.remove { $0.number == number } }) { Self.refuseStopped(turn) }
+        guard let turn = state.withLock({ $0[lane].queue.remove { $0.number == number } }) else { return }
+        Self.chargeWait(of: turn)
+        Self.refuseStopped(turn)
     }
 
     private static func refuseStopped(_ turn: Turn) {

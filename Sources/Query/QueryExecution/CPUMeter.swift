@@ -39,6 +39,8 @@ struct CPUMeter {
 package struct PlanningMeter {
     private var meter = CPUMeter()
     private var pauses: Int = 0
+    /// The part that controls have measured.
+    package private(set) var engineNanos: Int = 0
 
     package init() {
         meter.usedNanos = 0
@@ -53,6 +55,7 @@ package struct PlanningMeter {
 
     package mutating func resume(addingNanos nanos: Int) {
         meter.usedNanos? += nanos
+        engineNanos += nanos
         pauses -= 1
         if pauses == 0 { meter.start() }
     }

@@ -206,7 +206,7 @@ package final class Engine: Sendable {
             observed?.leaves(executor.connection)
             let scannedRows: Int = executor.connection.takeScannedRows()
             routed?.ended(scannedRows: scannedRows)
-            if !isRestricted { control.note(scannedRows: scannedRows) }
+            control.note(scannedRows: scannedRows, isShown: !isRestricted)
             if exchange(&executor.hasBrokenInvariant, with: false) { dropDerivedState(of: routed?.query, executor) }
             if held == nil { executors.giveBack(executor) }
         }

@@ -9,6 +9,7 @@ package import QueryChecks
 internal import QueryRouter
 internal import Scheduling
 internal import Synchronization
+package import Usage
 
 package final class Reruns: Sendable {
     package struct Options: Sendable {
@@ -20,6 +21,8 @@ package final class Reruns: Sendable {
         let publications: @Sendable () -> UInt64
         /// Whether no load can lack the memory of the epochs that a background statement keeps mapped.
         let hasRoomForRetiredEpochs: @Sendable () -> Bool
+        /// Gets the totals of shapes.
+        package var usage: UsageLog?
 
         package init(
             cpuNanosPerSecond: Int, choosesPlans: Bool, publications: @escaping @Sendable () -> UInt64,
@@ -40,7 +43,6 @@ package final class Reruns: Sendable {
     private weak let ledger: MemoryLedger?
     private let options: Options
     private let counters: RerunCounters
-    private let totals: Lock<ShapeTotals> = Lock(ShapeTotals())
     private let savedDistrust: Lock<(shapes: [ShapeName: Distrust], hasChanged: Bool)> = Lock(([:], false))
 
     init(
@@ -111,10 +113,8 @@ package final class Reruns: Sendable {
         shapes.withLock { $0.plan(of: shape, constants: constants) }
     }
 
-    package var shapeTotals: ShapeTotals { totals.withLock { $0 } }
-
     func count(_ cost: ShapeTotals.Run, of run: ShapeRun) {
-        totals.withLock { $0.add(cost, of: run.origin, text: run.text) }
+        options.usage?.count(cost, of: run)
     }
 
     func mayRerun(_ run: ShapeRun, route: String) -> Bool {

@@ -2,6 +2,7 @@ package import Base
 package import DuckDBKit
 internal import Platform
 internal import Synchronization
+package import Usage
 
 /// The way to stop a statement: cancel requests, timeouts and closing sessions reach its connection through this, and
 /// only while the connection works for it.
@@ -10,6 +11,7 @@ package final class StatementControl: Sendable {
         case cancelled
         case timeout(milliseconds: Int)
         case cpuLimit(milliseconds: Int)
+        case cpuQuota(LeibrixError)
         case outOfMemory
         case closed
 
@@ -24,6 +26,7 @@ package final class StatementControl: Sendable {
                 LeibrixError(
                     .limitExceeded, "the statement uses more than \(milliseconds) ms of CPU, the tenant's max_cpu_time",
                     hint: "Read fewer rows, or ask an administrator to raise the limit.")
+            case .cpuQuota(let error): error
             case .outOfMemory:
                 LeibrixError(
                     .memoryBudget, "the server is running out of memory, and this statement was the largest",
@@ -40,6 +43,16 @@ package final class StatementControl: Sendable {
         var cpuLimitMS: Int?
         var isCPUWatched = false
         var abandon: (@Sendable () -> Void)?
+        var meter: UsageMeter?
+        /// The part of `cpu` that the meter has.
+        var chargedNanos: Int = 0
+        /// When a loop was last charged.
+        var loopNanos: UInt64?
+
+        mutating func chargeCPU() {
+            guard let used = cpu.usedNanos else { return }
+            meter?.add(cpuNanos: used - exchange(&chargedNanos, with: used))
+        }
     }
 
     private let state = Lock(State())
@@ -58,6 +71,40 @@ package final class StatementControl: Sendable {
 
     package var cpuNanos: Int? { state.withLock { $0.cpu.usedNanos } }
 
+    /// nil for the server's own work.
+    var meter: UsageMeter? { state.withLock { $0.meter } }
+
+    /// Says who pays for it. A later call changes nothing: the statement may be running by then.
+    package func charge(to meter: UsageMeter) {
+        state.withLock { state in
+            guard state.meter == nil else { return }
+            state.meter = meter
+            if meter.hasQuota, state.connection == nil { state.cpu.usedNanos = state.cpu.usedNanos ?? 0 }
+        }
+    }
+
+    /// After a turn, on its thread. A statement that measures its own CPU time has been charged already.
+    func chargeTurn(elapsedNanos: UInt64) {
+        let nanos: Int = ThreadTime.charge(elapsedNanos: elapsedNanos)
+        state.withLock { if $0.cpu.usedNanos == nil { $0.meter?.add(cpuNanos: nanos) } }
+    }
+
+    /// `check` for a loop that runs outside the engine. It also charges the loop's CPU time.
+    package func checkInLoop() throws(LeibrixError) {
+        let now: UInt64 = Clock.system.monotonicNanos()
+        let due: (meter: UsageMeter, nanos: UInt64)? = state.withLock { state in
+            let elapsed: UInt64 = now - min(state.loopNanos ?? now, now)
+            let isDue: Bool = elapsed >= UInt64(Self.reminderMS) * 1_000_000
+            if isDue || state.loopNanos == nil { state.loopNanos = now }
+            return isDue ? state.meter.map { ($0, elapsed) } : nil
+        }
+        if let due {
+            due.meter.add(cpuNanos: ThreadTime.charge(elapsedNanos: due.nanos))
+            if let error = due.meter.exhaustedQuota { stop(.cpuQuota(error)) }
+        }
+        try check()
+    }
+
     /// While the statement is not running. nil lifts the limit, also from a statement that it has stopped.
     package func limitCPU(milliseconds: Int?) {
         state.withLock { state in
@@ -68,13 +115,17 @@ package final class StatementControl: Sendable {
 
     private func watchCPU() {
         _ = Self.reminders.arm(milliseconds: Self.reminderMS) { [self] in
-            let (exceeded, goesOn) = state.withLock { state -> (Int?, Bool) in
+            let (exceeded, goesOn) = state.withLock { state -> (Stop?, Bool) in
                 state.isCPUWatched = state.connection != nil
                 if state.isCPUWatched { state.cpu.sample() }
+                state.chargeCPU()
+                if state.isCPUWatched, let error = state.meter?.exhaustedQuota { return (.cpuQuota(error), true) }
                 let usedMS = (state.cpu.usedNanos ?? 0) / 1_000_000
-                return (state.cpuLimitMS.flatMap { usedMS > $0 ? $0 : nil }, state.isCPUWatched)
+                return (
+                    state.cpuLimitMS.flatMap { usedMS > $0 ? .cpuLimit(milliseconds: $0) : nil }, state.isCPUWatched
+                )
             }
-            if let exceeded { stop(.cpuLimit(milliseconds: exceeded)) } else if goesOn { watchCPU() }
+            if let exceeded { stop(exceeded) } else if goesOn { watchCPU() }
         }
     }
 
@@ -90,7 +141,10 @@ package final class StatementControl: Sendable {
         return rows < 0 ? nil : rows
     }
 
-    func note(scannedRows: Int) { scanned.store(scannedRows, ordering: .relaxed) }
+    func note(scannedRows: Int, isShown: Bool) {
+        if isShown { scanned.store(scannedRows, ordering: .relaxed) }
+        meter?.add(scannedRows: scannedRows)
+    }
 
     /// Looks at the memory. The first time is before the statement has any.
     package func sampleMemory(_ connection: Connection) {
@@ -123,10 +177,12 @@ package final class StatementControl: Sendable {
     /// From here to `leave`, stopping interrupts this connection.
     package func enter(_ connection: Connection) throws(LeibrixError) {
         let (stop, startsWatch) = state.withLock { state -> (Stop?, Bool) in
+            if state.stop == nil, let error = state.meter?.exhaustedQuota { state.stop = .cpuQuota(error) }
             guard state.stop == nil else { return (state.stop, false) }
             if state.connection == nil { state.cpu.start() }
             state.connection = connection
-            return (nil, state.cpuLimitMS != nil && !exchange(&state.isCPUWatched, with: true))
+            let isLimited: Bool = state.cpuLimitMS != nil || state.meter?.hasQuota == true
+            return (nil, isLimited && !exchange(&state.isCPUWatched, with: true))
         }
         if let stop { throw stop.error }
         if startsWatch { watchCPU() }
@@ -139,6 +195,7 @@ package final class StatementControl: Sendable {
         // Freed after the lock.
         _ = state.withLock { state in
             if state.connection != nil { state.cpu.stop() }
+            state.chargeCPU()
             return state.connection.take()
         }
     }

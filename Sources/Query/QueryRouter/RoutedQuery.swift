@@ -219,7 +219,7 @@ package final class RoutedQuery: @unchecked Sendable {
         let rows = query.relations.reduce(facts.providers?.certainRows ?? 0) { $0 + $1.scanRows.lowerBound }
         guard inputs.waitsForWholeResult, rows > inputs.scanRowsMax else { return nil }
         let error = LeibrixError(
-            .limitExceeded, "the statement reads more than \(inputs.scanRowsMax) rows, the tenant's max_scan_rows",
+            .limitExceeded, "the statement reads more than \(inputs.scanRowsMax) rows, the limit max_scan_rows",
             detail: "It would read at least \(rows) rows, and was not started.")
         return Refusal(.limit, error)
     }

@@ -2,3 +2,4 @@
 @_exported public import Doorway
 @_exported public import QueryExecution
 @_exported public import QueryRouter
+@_exported public import Usage

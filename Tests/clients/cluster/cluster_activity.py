@@ -102,6 +102,23 @@ with Cluster(*sys.argv[1:3]) as cluster:
         until(lambda: not one(acme, ACTIVE, ENDLESS))
 
     @checked
+    def usage() -> None:
+        """leibrix.usage counts each statement once, at whichever worker has answered it"""
+        clients, sent = connections("acme"), 0
+        for client in clients.values():
+            client.execute("SET application_name = 'counted'")
+
+        def reaches_both() -> bool:
+            nonlocal sent
+            for _ in cluster.one_free_replica("acme", "t"):
+                sent += sum(bool(client.execute("SELECT max(n) FROM t")) for client in clients.values())
+            return one(acme, "SELECT count(DISTINCT worker) FROM leibrix.cluster_usage WHERE application = 'counted'") == 2
+
+        until(reaches_both)
+        counts = "SELECT sum(statements), sum(failures) FROM leibrix.usage WHERE application = 'counted'"
+        equal([user.execute(counts).fetchone() for user in (admin, acme, ana)], [(sent, 0), (sent, 0), (None, None)])
+
+    @checked
     def totals() -> None:
         """the totals of statements and memory cover the home and its replica, within each reader's rights"""
         shapes = "SELECT count(DISTINCT worker) FROM leibrix.cluster_query_shapes WHERE slowest_query LIKE '%min(n)%'"

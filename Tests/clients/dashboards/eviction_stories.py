@@ -89,7 +89,7 @@ def killed():
     """every row is there once after kill -9 while epochs are evicted and loaded"""
     global server
     dice = random.Random(1)
-    moving = "SELECT count(*) FROM leibrix.loads WHERE epochs > 0"
+    moving = "SELECT count(*) FROM leibrix.loads WHERE epochs > 0 AND started_at >= pg_postmaster_start_time()"
     for _ in range(int(kills) + 1):
         with Server(program, f"{folder}/server", *OPTIONS) as server:
             agrees(TOTAL)

@@ -112,3 +112,16 @@ tests:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples: [{ labels: '{instance="sick"}', value: 2 }]
+  - interval: 1m
+    input_series:
+      - { series: 'leibrix_latency_target_queries_total{tenant="t",role="sick",instance="a"}', values: 0+90x30 }
+      - { series: 'leibrix_latency_target_queries_total{tenant="t",role="sick",instance="b"}', values: 0+10x30 }
+      - { series: 'leibrix_latency_target_misses_total{tenant="t",role="sick",instance="b"}', values: 0+6x30 }
+      - { series: 'leibrix_latency_target_queries_total{tenant="t",role="well"}', values: 0+100x30 }
+      - { series: 'leibrix_latency_target_misses_total{tenant="t",role="well"}', values: 0+4x30 }
+      - { series: 'leibrix_latency_target_queries_total{tenant="sick"}', values: 0+100x30 }
+      - { series: 'leibrix_latency_target_misses_total{tenant="sick"}', values: 0+50x30 }
+    promql_expr_test:
+      - expr: count by (tenant, role) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{ labels: '{tenant="t",role="sick"}', value: 1 }, { labels: '{tenant="sick"}', value: 1 }]

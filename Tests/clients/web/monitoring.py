@@ -33,6 +33,8 @@ def _():
 with Server(program, folder) as server, SmallCluster(program, folder) as cluster:
     server.execute(parquet_lake(f"{folder}/lake"))
     server.execute("ALTER DATASET t SET (fresh_within = '1 day')")
+    server.execute("""ALTER TENANT "default" SET (latency_target = '1s')""")
+    server.execute("SELECT 1")
     targets = [f"127.0.0.1:{process.http_port}" for process in (server, cluster)]
     pathlib.Path(folder, "prometheus.yml").write_text(json.dumps({
         "rule_files": [f"{root}/monitoring/alerts.yml"],

@@ -9,9 +9,10 @@ internal import Session
 
 struct ClusterTables: Sendable {
     /// Tables of which each database's engine has its own rows.
-    private static let ofEngines: Set<String> = ["query_shapes", "stored_subqueries", "memory"]
+    private static let ofEngines: Set<String> = ["stored_subqueries", "memory"]
     private static let gathered: Set<String> = ofEngines.union([
-        "sessions", "queries", "audit", "archive", "rollups", "dataset_indexes", "epochs", "loads",
+        "sessions", "queries", "audit", "archive", "rollups", "dataset_indexes", "epochs", "loads", "query_shapes",
+        "query_shapes_by_day", "usage",
     ])
 
     let homes: HomeKeeper
@@ -25,10 +26,19 @@ struct ClusterTables: Sendable {
         self.tenant = tenant == TenantRecord.defaultName ? nil : tenant
     }
 
-    /// Adds cluster_NAME for each gathered table and unreachable_workers, and completes datasets.
+    /// Adds cluster_NAME for each gathered table and unreachable_workers, and completes datasets and usage.
     func extending(_ tables: [SystemTable]) -> [SystemTable] {
         let gathered = tables.filter { Self.gathered.contains($0.name) }.map(ofAllWorkers)
-        return tables.map { $0.name == "datasets" ? completed($0) : $0 } + gathered + [unreachableWorkers]
+        let whole: [SystemTable] = tables.map {
+            $0.name == "datasets" ? completed($0) : $0.name == "usage" ? ofCluster($0) : $0
+        }
+        return whole + gathered + [unreachableWorkers]
+    }
+
+    private func ofCluster(_ table: SystemTable) -> SystemTable {
+        SystemTable(schema: table.schema, name: table.name, columns: table.columns) {
+            rows(of: table, at: homes.view.workers).map(\.row)
+        }
     }
 
     /// The other side of `rows(of:at:)`. Blocks.

@@ -58,10 +58,8 @@ extension ServerParts {
         }
         var tables: [JSON.Member] = []
         for table in home.systemTables where Self.keptTables.contains(table.name) {
-            let rows: JSON = try table.coded()
-            guard rows.array?.isEmpty == false else { continue }
-            let columns: JSON = .array(table.columns.map { .string($0.name) })
-            tables.append(JSON.Member(table.name, ["columns": columns, "rows": rows]))
+            let rows: [[Value]] = try table.rows()
+            if !rows.isEmpty { tables.append(JSON.Member(table.name, table.stored(rows))) }
         }
         return ["summary": summary.json, "tables": .object(tables)]
     }

@@ -1,6 +1,6 @@
 // One tenant's process, as the server sees it.
 //
-//   server -> process   start, stop, suspend, alter, rows, drop, roles (calls);
+//   server -> process   start, stop, suspend, alter, rows, save, drop, roles (calls);
 //                       usage, connection, end, principals, budget, threads (notes)
 //   process -> server   store.., principals.., roles, budget, enforcement, archive.role, load.begin (calls);
 //                       closed, report, load.end (notes)
@@ -225,6 +225,8 @@ package final class TenantProcess: Sendable {
     func rows(of table: SystemTable) -> [[Value]]? {
         (try? link.call("rows", .string(table.name), milliseconds: Self.rowsMS)).map { table.rows(coded: $0) }
     }
+
+    func saveHistory() { _ = try? link.call("save", milliseconds: Self.rowsMS) }
 
     package func call(_ name: String, _ argument: JSON = .null, milliseconds: Int? = nil) throws(LeibrixError) -> JSON {
         try link.call(name, argument, milliseconds: milliseconds)

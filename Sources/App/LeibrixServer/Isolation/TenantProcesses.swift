@@ -307,6 +307,7 @@ package final class TenantProcesses: Sendable {
 
     /// Adds to the server's metrics.
     func reported(_ count: TenantReport.Count, since before: TenantReport.Count?) {
+        guard !count.namesTenant else { return home.queries.usage.metrics.add(count, since: before) }
         // The server has counted the session when it let the client in.
         if count.name != "leibrix_sessions_opened_total" { home.metrics.add(count, since: before) }
     }

@@ -123,9 +123,14 @@ final class CatalogDescription: SessionSignals {
     }
 
     private var localTables: [SystemTable] {
-        ((engine?.systemTables() ?? []) + principals.systemTables() + ofCluster + [archive]).map(own).map(whole)
+        (ofDatasets + principals.systemTables() + ofCluster + [archive]).map(own).map(whole)
             + tables.systemTables + (streams?.systemTables ?? []) + ofSQL
             + ofMirrors + audit
+    }
+
+    private var ofDatasets: [SystemTable] {
+        let usage: UsageLog? = sql.withLock { $0 }?.queries.usage
+        return (engine?.systemTables() ?? []).map { usage?.withHistory($0) ?? $0 }
     }
 
     private var ofMirrors: [SystemTable] { mirrors.withLock { $0 } }

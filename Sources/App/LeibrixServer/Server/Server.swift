@@ -133,6 +133,8 @@ public final class Server: Sendable {
         _ = await others
         flight?.stop()
         parts.sql.abandonAll()
+        // The CPU time of loaders is known only while they run.
+        _ = parts.cpu.nanos
         parts.datasets.shutdown()
         // The log's last writes take time: not on this pool.
         try? await BlockingPool(name: "stop", threads: 1).run { () throws(LeibrixError) in parts.close() }

@@ -50,6 +50,8 @@ package final class ServerParts: Sendable {
     package let archiving: Archiving?
     private let remoteCheckpoints = Lock<RemoteCheckpoints?>(nil)
     private let resourceWatch = Lock<ResourceWatch?>(nil)
+    package let history: UsageHistory
+    let cpu: ProcessCPU
 
     /// What doors open sessions at.
     package var servers: TenantServers { tenants.servers }
@@ -140,6 +142,8 @@ package final class ServerParts: Sendable {
         sql = home.sql
         let processes = try Self.processes(configuration, isolation, principals, rules, home.sql, quotas, cluster)
         self.processes = processes
+        cpu = ProcessCPU(quotas)
+        history = Self.history(configuration, directory, first, home.sql, datasets, processes, cpu, serves)
         let homes = try Self.homes(configuration.cluster, directory, cluster) {
             principals.tenant($0) != nil && serves($0)
         }
@@ -172,6 +176,26 @@ package final class ServerParts: Sendable {
             for case .delete(.user(let name)) in writes { self?.sql.terminateSessions(of: name) }
         }
         publishGauges(onlyTenant: store == nil ? first : nil)
+    }
+
+    private static func history(
+        _ configuration: Configuration, _ directory: String, _ first: String, _ sql: SQLServer,
+        _ datasets: DatasetEngine, _ processes: TenantProcesses?, _ cpu: ProcessCPU,
+        _ serves: @escaping @Sendable (String) -> Bool
+    ) -> UsageHistory {
+        let visible: @Sendable () -> [String] = { [principals = sql.principals] in
+            first == TenantRecord.defaultName
+                ? principals.tenants.map(\.name) : principals.tenant(first).map { [$0.name] } ?? []
+        }
+        var sources = UsageHistory.Sources(served: { visible().filter(serves) }, visible: visible)
+        sources.cpuNanos = { cpu.nanos }
+        sources.datasetBytes = { [weak datasets] in
+            datasets?.readySizes(tenant: $0).values.reduce(0) { $0 + $1.bytes } ?? 0
+        }
+        sources.saveOthers = { [weak processes] in for process in processes?.running ?? [] { process.saveHistory() } }
+        return UsageHistory(
+            sql.queries.usage, dataDirectory: directory, owner: first, usageDays: configuration.features.usageDays,
+            datasetTables: datasets.systemTables(), sources)
     }
 
     private static func quotas(
@@ -301,6 +325,7 @@ package final class ServerParts: Sendable {
         resourceWatch.withLock { $0.take() }?.stop()
         archiving?.willClose()
         closeProcesses(deadlineMS: 0)
+        history.close()
         tasks?.closeAll()
         home.close()
         tenants.close()

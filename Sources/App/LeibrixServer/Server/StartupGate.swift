@@ -1,6 +1,7 @@
 internal import ClusterStore
 internal import Platform
 package import ServerConfiguration
+internal import ServerResources
 
 /// Keeps a process that has just started from being ready while tenants are still coming up. Once open it stays open,
 /// and it opens after a while anyway: one tenant's trouble must not take the others out of a load balancer.

@@ -70,7 +70,8 @@ struct TenantMetrics: NamedMetrics {
                 addProcess(of: tenant.name, to: metrics)
                 addReplication(of: tenant.name, to: metrics)
             }
-            return parts.metrics.prometheusText() + metrics.prometheusText()
+            let latencies: String = parts.sql.queries.usage.metricsText(of: seesAll ? nil : user?.tenant ?? "")
+            return parts.metrics.prometheusText() + metrics.prometheusText() + latencies
         }
     }
 
@@ -108,17 +109,21 @@ struct TenantMetrics: NamedMetrics {
     }
 
     private func addProcess(of tenant: String, to metrics: MetricsRegistry) {
-        guard let processes = parts.processes, processes.serves(tenant) else { return }
         let labels: Labels = [("tenant", tenant)]
+        func addCPU(seconds: Int) {
+            metrics.counter("leibrix_tenant_cpu_seconds_total", "Of its process and loaders.", labels: labels)
+                .add(seconds)
+        }
+        if tenant == TenantRecord.defaultName { addCPU(seconds: parts.cpu.nanos / 1_000_000_000) }
+        guard let processes = parts.processes, processes.serves(tenant) else { return }
         let isSuspended: Bool = processes.suspension(of: tenant) != nil
         metrics.computed("leibrix_tenant_suspended", "Whether it is suspended.", labels: labels) { isSuspended ? 1 : 0 }
         guard let process = processes.running(tenant) else { return }
         metrics.computed("leibrix_tenant_memory_bytes", "Private memory of its process.", labels: labels) {
             MemoryBound.held(by: process.processID) ?? 0
         }
-        metrics.counter("leibrix_tenant_cpu_seconds_total", "Of its process and loaders.", labels: labels)
-            .add(ProcessTree(process.processID).processorMilliseconds / 1_000)
-        for count in process.counts where count.buckets.isEmpty {
+        addCPU(seconds: ProcessTree(process.processID).processorMilliseconds / 1_000)
+        for count in process.counts where count.buckets.isEmpty && !count.namesTenant {
             let name = "leibrix_tenant_" + count.name.dropFirst("leibrix_".count)
             metrics.counter(name, count.help, labels: labels + count.labels).add(count.value)
         }

@@ -262,6 +262,7 @@ package final class TenantService: TenantKeeper {
         if homes != nil { closeEngines(of: name) }
         remove(TenantPlace(name))
         processes?.drop(name)
+        home.sql.queries.usage.removeHistory(of: name)
         homes?.forget(name, self)
         if homes != nil { try? Files.removeTree(WorkerRecipes.folder(of: name, in: directory)) }
         datasets.accessChanged(of: name)

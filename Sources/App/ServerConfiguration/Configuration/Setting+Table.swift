@@ -163,6 +163,7 @@ extension Setting {
         Setting(
             "audit_log", \.features.keepsAuditLog, .boolean,
             "Whether logins, DDL and denials are kept for leibrix.audit."),
+        Setting("usage_days", \.features.usageDays, .count(1...10_000), "Days for which leibrix.usage is kept."),
         Setting("drain_timeout", \.drainTimeoutMS, .duration, "How long SIGTERM lets running statements finish."),
         Setting(
             "extensions", \.extensions, .path, default: "beside the folder of libduckdb.so",

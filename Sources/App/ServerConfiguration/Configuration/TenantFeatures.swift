@@ -28,4 +28,5 @@ public struct TenantFeatures: Sendable {
     public var executorsMax: Int = 256
     /// How long a read waits for memory that other statements hold.
     public var memoryWaitMS: Int = 30_000
+    package var usageDays: Int = 400
 }

@@ -115,7 +115,7 @@ extension Parser {
             advance()
             let name = try identifier("a user")
             if isAt("in", "database") { throw refusal(of: "ALTER USER … IN DATABASE", "Leave IN DATABASE out: the setting is for all.", at: position) }
-            if isAt("set") || isAt("reset") {
+            if isAt("set") && !isAtRoleLimits || isAt("reset") {
                 let (setting, value) = try roleSetting()
                 return .administration(.alterUserSetting(name, setting, value, isRole: isRole))
             }
@@ -185,10 +185,16 @@ extension Parser {
     /// What PostgreSQL's roles may have and these never do.
     private static let refusedUserWords: Set<String> = ["createrole", "replication", "bypassrls", "noinherit", "valid", "role", "user", "sysid"]
 
+    private var isAtRoleLimits: Bool { (isAt("with") || isAt("set")) && token(after: 1).kind == .leftParen }
+
     private mutating func userAttributes() throws(LeibrixError) -> UserAttributes {
         var attributes = UserAttributes()
-        _ = accept("with")
+        if !isAtRoleLimits { _ = accept("with") }
         while !isAtEnd && token.kind != .semicolon {
+            if isAtRoleLimits {
+                attributes.limits = try setOptions()
+                break
+            }
             if accept("encrypted") { guard isAt("password") else { throw unexpected(wanted: "PASSWORD") } }
             let start = position
             let word = try expectOne(of: Parser.userWords)

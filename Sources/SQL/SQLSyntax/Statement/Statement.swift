@@ -305,6 +305,8 @@ public struct UserAttributes: Sendable, Hashable {
     public var hasTrustedSQL: Bool?
     /// IN ROLE
     public var memberOf: [Identifier] = []
+    /// WITH (…) or SET (…)
+    package var limits: [StatementOption] = []
     public init() {}
 }
 

@@ -16,10 +16,14 @@ struct LearnedVisibility {
     private let name: Substring
     /// The relations whose rows are filtered for the reader. It is nil if that may be any.
     private let guarded: Set<String>?
+    /// The reader's, for the rows of leibrix.usage.
+    private let roles: Set<String>
+    private let tenant: String?
 
     /// For a reader who is no administrator.
     init(of table: SystemTable, reader: StatementContext?) {
         (self.table, name) = (table, table.name.trimmingPrefix("cluster_"))
+        (roles, tenant) = (name == "usage" ? reader?.privileges.roles ?? [] : [], reader?.user.tenant)
         // Only a tenant's first database knows the policies. A page's token has one without a relation.
         guard Self.tablesByPolicy.contains(name), let reader, reader.server.datasets != nil,
             case let policies = AccessProfile(reader).policies, !policies.contains(where: \.name.isEmpty)
@@ -38,6 +42,8 @@ struct LearnedVisibility {
     func shows(_ row: [Value]) -> Bool {
         switch name {
         case "memory": false
+        case "usage": text("tenant", row) == tenant && roles.contains(text("role", row))
+        case "query_shapes", "query_shapes_by_day": text("tenant", row) == tenant
         case "metrics": !isRestricted || !Self.sizeMetrics.contains(text("name", row))
         case "rollups", "dataset_indexes": !isRestricted || !mayBeGuarded(text("dataset", row))
         default: true

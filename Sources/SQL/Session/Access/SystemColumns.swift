@@ -118,7 +118,10 @@ struct SystemColumns: Sendable {
                 """,
             owner: "query error route_reason subject fast_paths page visitor"),
         "query_shapes": .init(
-            all: "tenant user fingerprint calls cpu_ms mean_elapsed_ms max_elapsed_ms route",
+            all: "tenant user fingerprint calls cpu_ms mean_elapsed_ms max_elapsed_ms route slowest_at",
+            administrators: "obstacle query page visitor slowest_query"),
+        "query_shapes_by_day": .init(
+            all: "day tenant user fingerprint calls cpu_ms mean_elapsed_ms max_elapsed_ms route slowest_at",
             administrators: "obstacle query page visitor slowest_query"),
         "rollups": .init(
             .dataset, all: "tenant dataset name origin state epochs rows bytes hits saved_ms",
@@ -169,12 +172,24 @@ struct SystemColumns: Sendable {
                 name memory_bytes cpu concurrency queue statement_timeout_ms max_scan_rows max_result_rows max_datasets
                 max_epochs connections cpu_reserved dataset_memory_bytes enforcement processors memory_limit_bytes
                 max_cpu_time_ms on_limit auto_suspend_ms resume_wait_ms state kept_awake_by process_memory_bytes
-                cpu_time_ms
+                cpu_time_ms latency_target_ms
                 """,
             owner: "folders buckets hosts"),
         "unmirrored": .init(all: "tenant catalog", administrators: "source column_name reason"),
         "unreachable_workers": .init(all: "worker"),
-        "users": .init(all: "name tenant has_password is_administrator"),
+        // The rows that a scan reads include those that a policy hides.
+        "usage": .init(
+            all: """
+                hour tenant role roles application kind statements failures failed_invalid failed_denied failed_limit
+                failed_timeout failed_cancelled failed_other cpu_ms queued_ms elapsed_ms dataset_bytes latency_ms
+                latency_counts
+                """,
+            administrators: "scanned_rows"),
+        "users": .init(
+            all: """
+                name tenant has_password is_administrator read_only statement_timeout_ms max_result_rows max_scan_rows
+                concurrency cpu_quota_ms cpu_quota_period latency_target_ms
+                """),
         "visibility": .init(all: "relation column visible_to"),
         "workers": .init(all: "worker address draining used_bytes capacity_bytes version zone"),
     ]

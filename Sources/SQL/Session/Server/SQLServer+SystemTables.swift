@@ -5,26 +5,19 @@ public import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import Platform
-internal import QueryChecks
 internal import StoredSubqueries
 
 extension SQLServer {
     /// What the SQL layer knows, as relations of the schema leibrix: queries, sessions, settings, metrics.
     public var systemTables: [SystemTable] {
         [
-            queriesTable, sessionsTable, settingsTable, metricsTable, locksTable, storedSubqueriesTable, shapesTable,
+            queriesTable, sessionsTable, settingsTable, metricsTable, locksTable, storedSubqueriesTable,
             memoryTable, invalidDefinitionsTable,
-        ]
+        ] + queries.usage.systemTables(of: tenant)
     }
 
     private var memoryTable: SystemTable {
         SystemTable(schema: "leibrix", name: "memory", columns: MemoryLedger.columns) { [engine] in engine.ledger.rows }
-    }
-
-    private var shapesTable: SystemTable {
-        SystemTable(schema: "leibrix", name: "query_shapes", columns: ShapeTotals.columns) { [engine, tenant] in
-            engine.reruns.shapeTotals.rows.filter { row in tenant.map { row[0] == .string($0) } ?? true }
-        }
     }
 
     private var storedSubqueriesTable: SystemTable {

@@ -80,6 +80,7 @@ extension AdministrationHandler {
         }
         var user = UserRecord(name: name.name, tenant: context.user.tenant)
         user.id = Base64.encode(Random.bytes(12))
+        try attributes.checkLimits(of: user)
         try await change(by: attributes)(&user)
         if context.users.user(name.name) == nil, let keeper = context.server.tenantKeeper {
             try await blocking { [user, heir = context.user.name] () throws(LeibrixError) in
@@ -92,7 +93,9 @@ extension AdministrationHandler {
 
     func alterUser(_ name: Identifier, _ attributes: UserAttributes) async throws(LeibrixError) {
         try checkRoles(attributes.memberOf, of: name)
-        try await make(.alter(context.user.isMeant(by: name) ? context.user.name : name.name, try await change(by: attributes)))
+        let role: String = context.user.isMeant(by: name) ? context.user.name : name.name
+        if let user = context.users.user(role) { try attributes.checkLimits(of: user) }
+        try await make(.alter(role, try await change(by: attributes)))
     }
 
     /// So that no later role of its name has them.
@@ -127,13 +130,26 @@ extension UserAttributes {
         return try PasswordVerifier(text: text)
     }
 
-    /// All but the password.
+    /// Throws `invalidOption`, also for a limit that would not apply.
+    fileprivate func checkLimits(of user: UserRecord) throws(LeibrixError) {
+        let options: [SpecOption] = limits.map(\.spec)
+        let set: Set<String> = Set(try user.limits.altered(by: options).options.map(\.name))
+        guard isAdmin ?? user.isAdministrator,
+            let limit = options.first(where: { $0.name != "latency_target" && set.contains($0.name) })
+        else { return }
+        throw LeibrixError(
+            .invalidOption, "role \"\(user.name)\" is an administrator, and \(limit.name) would not limit it",
+            hint: "Limit a role that is no administrator, or the tenant.", position: limit.position)
+    }
+
+    /// All but the password. The limits have been checked, and whether they are valid does not depend on `user`.
     fileprivate func applyPlain(to user: inout UserRecord) {
         if let tenant { user.tenant = tenant.name }
         if let isAdmin { user.isAdministrator = isAdmin }
         if let canLogIn { user.mayLogIn = canLogIn }
         if let createsDatabases { user.mayCreateDatabases = createsDatabases }
         if let hasTrustedSQL { user.hasTrustedSQL = hasTrustedSQL }
+        user.limits = (try? user.limits.altered(by: limits.map(\.spec))) ?? user.limits
         user.memberOf.formUnion(memberOf.map(\.name))
     }
 

@@ -139,6 +139,7 @@ package struct PointStart {
 }
 
 package final class QueryLog: Sendable {
+    package let usage = UsageLog()
 
     package init() {}
     private enum Finished: Sendable {

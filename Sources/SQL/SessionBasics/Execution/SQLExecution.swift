@@ -69,7 +69,7 @@ public final class SQLExecution: DoorExecution {
     private let ownControl = AtomicLazyReference<StatementControl>()
     private let copy: (any CopyTarget)?
     private let feed: SubscriptionFeed?
-    /// The tenant's max_result_rows.
+    /// max_result_rows, of the tenant or a role.
     private let rowsMax: Int?
     private let willRead: (@Sendable () -> Void)?
     private let state: Lock<State>
@@ -153,7 +153,24 @@ public final class SQLExecution: DoorExecution {
     public func copy(_ rows: [[Value]]) async throws(LeibrixError) { try await copy?.take(rows) }
     public func copy(_ rows: Batch) async throws(LeibrixError) { try await copy?.take(rows) }
     public func useDefaults(for omitted: OmittedValues) { copy?.useDefaults(for: omitted) }
-    public func endCopy() async throws(LeibrixError) { try await copy?.end() }
+    public func endCopy() async throws(LeibrixError) {
+        guard let copy else { return }
+        try await copy.end()
+        end(error: nil, isPartial: false)
+    }
+
+    /// Calls `body` with the statement's error, or nil, once it can no longer fail. That may be now.
+    package func whenEnded(_ body: @escaping @Sendable (LeibrixError?) -> Void) {
+        let isOver: Bool = state.withLock { state in
+            guard state.onEnd != nil || copy != nil else { return true }
+            state.onEnd = { [earlier = state.onEnd] end in
+                earlier?(end)
+                body(end.error)
+            }
+            return false
+        }
+        if isOver { body(nil) }
+    }
 
     /// A result of the engine's, from its first rows on.
     package init(
@@ -217,7 +234,7 @@ public final class SQLExecution: DoorExecution {
 
     private func tooManyRows(_ rowsMax: Int) async -> LeibrixError {
         let error = LeibrixError(
-            .limitExceeded, "the result has more than \(rowsMax) rows, the tenant's max_result_rows",
+            .limitExceeded, "the result has more than \(rowsMax) rows, the limit max_result_rows",
             hint: "Aggregate or LIMIT, or ask an administrator to raise the bound.")
         end(error: error, isPartial: true)
         await close().finished()
@@ -306,6 +323,7 @@ public final class SQLExecution: DoorExecution {
     /// Ends the query; a group on its way is stopped first, so that the executor is free when this returns.
     private func stop() async {
         await copy?.close()
+        if copy != nil { end(error: LeibrixError(.invalidValue, "COPY was not completed"), isPartial: true) }
         feed?.close()
         enum Action { case release, stop, none }
         let action = state.withLock { state -> Action in

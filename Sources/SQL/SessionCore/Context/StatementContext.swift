@@ -37,7 +37,7 @@ package struct StatementContext: Sendable {
     package var user: UserRecord { session.user }
     var currentUserName: String { session.currentUserName }
     var login: UserRecord { session.login }
-    var tenant: TenantRecord? { session.tenant }
+    var tenant: TenantRecord? { server.principals.tenant(user.tenant) }
     package var settings: SessionSettings { session.settings }
     package var derived: DerivedSettings { session.derived }
     package var profile: ExecutionProfile { session.profile }

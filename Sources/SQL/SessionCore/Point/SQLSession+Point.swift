@@ -25,7 +25,7 @@ extension SQLSession {
     /// `shown` is the client's text where the statement's own has its constants lifted.
     func point(_ statement: PointStatement, _ parameters: [Value], shown: String? = nil) async throws(LeibrixError) -> SQLExecution {
         if statement.version != planVersion { return try await pointAnew(statement, parameters) }
-        if case .select = statement.plan, tenant?.concurrency != nil { try await passGate() }
+        if case .select = statement.plan, usage.quotas.limitsConcurrency { try await passGate() }
         return try await goOn(from: try attempt(statement, parameters, shown: shown, isAdmitted: true), statement, parameters, shown)
     }
 
@@ -58,8 +58,8 @@ extension SQLSession {
         var context = ScalarContext(parameters: scalars, nowMicros: transaction.moment(start.micros))
         context.declinesLargeTexts = true
         guard case .select(let plan) = statement.plan else { return try attemptWrite(statement, context, start, shown) }
-        let tenant = currentTenant
-        guard isAdmitted || !tenant.limitsConcurrency else { return .declined }
+        let quotas: SessionQuotas = usage.quotas
+        guard isAdmitted || !quotas.limitsConcurrency else { return .declined }
         let tables = try tablesForStatement()
         // The snapshot may have brought newer definitions.
         guard statement.version == planVersion else { return .declined }
@@ -72,7 +72,7 @@ extension SQLSession {
             } else {
                 found = try run.select(plan, statement.layout)
             }
-            guard let batch = found, batch.rowCount <= tenant.resultRowsMax else { return .tooManyRows }
+            guard let batch = found, batch.rowCount <= quotas.resultRowsMax else { return .tooManyRows }
             note(statement, shown, start, rows: batch.rowCount, bytes: batch.compactBytes)
             return .answered(
                 SQLExecution(
@@ -131,10 +131,10 @@ extension SQLSession {
     /// Somebody has asked to end what the session runs.
     private var isStopping: Bool { status.withLock { $0.isCancelPending || $0.isAbandoned } }
 
-    /// Waits for a place among the tenant's statements. It is given back at once: what follows is short and never waits.
+    /// Waits for a place within the limits of concurrency. It is given back at once: what follows is short and never waits.
     private func passGate() async throws(LeibrixError) {
         try await tracked { (control) async throws(LeibrixError) in
-            if try await enterTenant(control) { server.tenants.leave(user.tenant) }
+            leave(try await takePlaces(control))
             try control.check()
         }
     }

@@ -61,7 +61,7 @@ extension SQLSession {
             facts == nil ? server.relationVersion &+ planVersion.catalog : server.datasets?.accelerator?.generation ?? 0
         return ResultKeys(plan, facts, profile, tables: tables).use(
             sql: transaction.holdsSnapshot ? nil : text.sql, parameters, version: version,
-            rowsMax: currentTenant.resultRowsMax, acceptsStale: inputs.staleness != nil
+            rowsMax: usage.quotas.resultRowsMax, acceptsStale: inputs.staleness != nil
         ) { UInt64(transaction.moment(server.clock.wallMicros()) / 60_000_000) }
     }
 

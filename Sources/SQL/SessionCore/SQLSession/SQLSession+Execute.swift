@@ -20,20 +20,36 @@ extension SQLSession {
     ) throws(LeibrixError) -> Step<SQLExecution> {
         let isOfClient: Bool = nesting.depth == 0 && staleReads.enclosingStatements == 0
         if isOfClient { staleReads.warnings.beginStatement() }
+        let counted: SessionUsage.Statement? = isOfClient ? usage.begin(statement.kind, application: application) : nil
         let first: Step<SQLExecution>
-        do throws(LeibrixError) { first = try attempt(statement, parameters) } catch  where error.isRightsChange {
+        do throws(LeibrixError) {
+            if let error = counted?.refusal { throw error }
+            first = try attempt(statement, parameters)
+        } catch  where error.isRightsChange {
             first = .goesOn { () async throws(LeibrixError) in throw .rightsChanged }
         } catch {
             auditIfDenied(error, statement.text.sql)
             failed()
+            countFailure(counted, of: statement.text.sql, error)
             throw error
         }
-        if case .done = first { return first }
+        if case .done = first {
+            if let counted { usage.endInPlace(counted) }
+            return first
+        }
         status.withLock { $0.isBusy = true }
         return .goesOn { [self] () async throws(LeibrixError) in
             try await guarded(statement.text.sql) { () async throws(LeibrixError) in
                 var runner = StatementRunner(self, statement, parameters, replanning)
-                let execution: SQLExecution = try await runner.run(first)
+                let execution: SQLExecution
+                do throws(LeibrixError) { execution = try await runner.run(first) } catch {
+                    countFailure(counted, of: statement.text.sql, error)
+                    throw error
+                }
+                if let counted {
+                    usage.isRunning = false
+                    execution.whenEnded { [usage] in usage.end(counted, error: $0) }
+                }
                 if isOfClient {
                     execution.add(notices: context.wanted(execution.takeNotices() + takeFunctionNotices()))
                 }
@@ -219,8 +235,8 @@ extension SQLSession {
                 return SQLExecution(
                     columns: plan.columns, batches: result.batches, tag: tag, notices: warnings(plan), onEnd: finish)
             }
-            let isCounted = try await enterTenant(control)
-            defer { if isCounted { server.tenants.leave(user.tenant) } }
+            let places: [ConcurrencyLimit] = try await takePlaces(control)
+            defer { leave(places) }
             // What a view has asked of this session is no answer for others.
             var hasAsked = false
             let resumer = QueryResumer(session: self, hasSnapshot: needsSnapshot(plan))
@@ -239,8 +255,7 @@ extension SQLSession {
             let willRead: (@Sendable () -> Void)? = isPortal ? openPortal(control, deadline: deadline) : nil
             let execution = SQLExecution(
                 columns: plan.columns, started, tag: tag, engine: server.engine, control: control,
-                rowsMax: tenant?.maxResultRows.map { Int($0) }, notices: notices, willRead: willRead,
-                onEnd: finish)
+                rowsMax: usage.quotas.resultRowsLimit, notices: notices, willRead: willRead, onEnd: finish)
             if !started.isFinished { work.openQueries.add(execution) }
             if held != nil && !started.isFinished { openOnHeld = execution }
             return execution
@@ -304,7 +319,8 @@ extension SQLSession {
     }
 
     func limitCPU(of control: StatementControl) {
-        if let limit = tenant?.maxCPUTimeMS, limit > 0 { control.limitCPU(milliseconds: Int(limit)) }
+        control.charge(to: usage.meter)
+        if let limit = usage.quotas.cpuTimeMSMax { control.limitCPU(milliseconds: limit) }
     }
 
     /// Arms statement_timeout.
@@ -316,20 +332,29 @@ extension SQLSession {
         return server.deadlines.arm(milliseconds: milliseconds) { control.stop(.timeout(milliseconds: milliseconds)) }
     }
 
-    /// The session's statement_timeout, or the tenant's if that is shorter.
+    /// The session's statement_timeout, or its tenant's or a role's if that is shorter.
     var timeoutMS: Int {
         let own = derived.statementTimeoutMS
-        guard let tenant = tenant?.statementTimeoutMS, tenant > 0 else { return own }
-        return own > 0 ? min(own, Int(tenant)) : Int(tenant)
+        guard let limit = usage.quotas.statementTimeoutMS else { return own }
+        return own > 0 ? min(own, limit) : limit
     }
 
-    /// Waits for a place among the tenant's statements, where CREATE TENANT bounds them. True if one was taken.
-    func enterTenant(_ control: StatementControl) async throws(LeibrixError) -> Bool {
-        guard let tenant, let concurrency = tenant.concurrency, control.lane != .reserve else { return false }
+    /// Waits for a place within each limit of concurrency. The caller passes the result to `leave`.
+    func takePlaces(_ control: StatementControl, ofRolesOnly: Bool = false) async throws(LeibrixError)
+        -> [ConcurrencyLimit]
+    {
+        guard usage.quotas.limitsConcurrency, !usage.holdsPlaces, control.lane != .reserve else { return [] }
+        let limits: [ConcurrencyLimit] = usage.quotas.concurrency.filter { !ofRolesOnly || $0.kind == .role }
         expose(control)
-        try await server.tenants.enter(
-            tenant.name, runningMax: Int(concurrency), queueMax: tenant.queue.map { Int($0) } ?? server.configuration.queueMax, control)
-        return true
+        try await server.tenants.enter(limits, queueMax: server.configuration.queueMax, control)
+        usage.holdsPlaces = !limits.isEmpty
+        return limits
+    }
+
+    func leave(_ places: [ConcurrencyLimit]) {
+        guard !places.isEmpty else { return }
+        usage.holdsPlaces = false
+        server.tenants.leave(places)
     }
 
     /// Runs `body` with a control that cancel requests and statement_timeout reach.

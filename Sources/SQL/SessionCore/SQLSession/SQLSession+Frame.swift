@@ -105,6 +105,8 @@ extension SQLSession {
         if case let inputs = routerInputs(plan), plan.routedFacts(inputs) != nil {
             request.routed = RoutedQuery(inputs, cache: server.results, accelerator: server.datasets?.accelerator)
         }
+        let places: [ConcurrencyLimit] = try await takePlaces(control, ofRolesOnly: true)
+        defer { leave(places) }
         let started: Engine.Started
         do throws(LeibrixError) {
             started = try await QueryResumer(session: self).run(control) { () async throws(LeibrixError) in

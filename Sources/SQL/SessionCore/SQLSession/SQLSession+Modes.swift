@@ -53,11 +53,15 @@ extension SQLSession {
             position: position, sqlState: "25001")
     }
 
+    var alwaysReadOnlyHint: String {
+        usage.quotas.readOnlyRole.map { "Role \"\($0)\" is read_only. Only an administrator can change that." }
+            ?? "The session began with transaction_read_only = on."
+    }
+
     private func requireMayBecomeWritable(position: Int?) throws(LeibrixError) {
         guard !settings.isAlwaysReadOnly else {
             throw LeibrixError(
-                .readOnlyTransaction, "this session is read-only", hint: "It began with transaction_read_only = on.",
-                position: position)
+                .readOnlyTransaction, "this session is read-only", hint: alwaysReadOnlyHint, position: position)
         }
         guard transaction.hasRead, transaction.isReadOnly ?? derived.isReadOnly else { return }
         throw Self.tooLate("transaction read-write mode must be set", position)

@@ -13,9 +13,11 @@ extension SQLSession {
     ) async throws(LeibrixError) -> PreparedStatement {
         status.withLock { $0.isBusy = true }
         if !rights.renew(for: self) { try await rights.awaitRenewal(for: self) }
-        if let replica { return try await replica.prepare(statement, parameterTypes, in: self) }
-        do throws(LeibrixError) { return try await prepareHere(statement, parameterTypes) } catch {
-            if nesting.depth == 0 { server.queries.noteRefusal(of: statement.sql, error, identity, server.clock) }
+        do throws(LeibrixError) {
+            if let replica { return try await replica.prepare(statement, parameterTypes, in: self) }
+            return try await prepareHere(statement, parameterTypes)
+        } catch {
+            if nesting.depth == 0, !usage.isRunning { countRefusal(of: statement.sql, error) }
             throw error
         }
     }
@@ -55,14 +57,17 @@ extension SQLSession {
     {
         let isOutermost = planning == nil
         if isOutermost { planning = PlanningMeter() }
+        let began: UInt64 = server.clock.monotonicNanos()
         var measured: SessionPlan?
         defer {
             if isOutermost, let nanos = planning?.finish() {
-                planning = nil
+                let ownNanos: Int = nanos - (planning.take()?.engineNanos ?? 0)
+                usage.didPlan(nanos: server.clock.monotonicNanos() - began, cpuNanos: ownNanos)
                 measured?.planningNanos.store(nanos, ordering: .relaxed)
             }
         }
         let parsed = try server.parsed.parse(statement.sql)
+        if nesting.depth == 0 { usage.expect(parsed.kind, application: application) }
         try refuseInFailedBlock(parsed.statement)
         tables?.renewDefinitions()
         try server.renewCollations()

@@ -1,6 +1,7 @@
 internal import Base
 internal import Catalog
 internal import Columnar
+internal import Coordination
 internal import Platform
 internal import SQLSyntax
 
@@ -19,7 +20,7 @@ extension SQLSession {
         }
         let planningNanos = exchange(&plannedNanos, with: 0)
         record.update { $0.planningNanos = planningNanos }
-        tracer?.began(record, parsed, settings)
+        tracer?.began(record, parsed) { settings.value($0) }
         return record
     }
 
@@ -41,7 +42,8 @@ extension SQLSession {
             session: identity, parsed: statement.parsed, shown: shown.map { ParsedQuery.shortened($0) }, startedMicros: start.micros,
             nanos: server.clock.monotonicNanos() &- start.nanos, rows: rows, bytes: bytes, error: error)
         server.queries.note(note)?.flush(into: server.counters)
-        tracer?.ended(note, settings)
+        tracer?.ended(note) { settings.value($0) }
+        if error != nil { usage.isFailureLogged = true }
         let state = idleState
         let application = derived.application
         status.withLock { status in
@@ -49,6 +51,32 @@ extension SQLSession {
             status.point = note
             status.application = application
         }
+    }
+
+    /// It depends on no catalog or role, whose versions `derived` compares.
+    var application: String { (settings.derived ?? derived).application }
+
+    /// `statement` is nil for one within another.
+    func countFailure(_ statement: SessionUsage.Statement?, of sql: String, _ error: LeibrixError) {
+        guard let statement else { return }
+        guard ReplicaRefusal(rawValue: error.sqlState) == nil else { return usage.disregard() }
+        usage.isRunning = false
+        usage.end(statement, error: error)
+        guard !usage.isFailureLogged else { return }
+        (error.sqlState == "57014" ? server.counters.cancelled : server.counters.failed).add()
+        server.queries.noteRefusal(of: sql, error, identity, server.clock)
+    }
+
+    /// For a statement that could not be split or planned. One that cannot even be parsed counts as a query.
+    func countRefusal(of sql: String, _ error: LeibrixError) {
+        let kind: StatementKind = (try? server.parsed.parse(sql))?.kind ?? .query
+        countFailure(usage.begin(kind, application: application), of: sql, error)
+    }
+
+    /// For a statement that its protocol has refused, as for a malformed parameter.
+    func countUnseenFailure() {
+        usage.countUnseenFailure(application: application)
+        server.counters.failed.add()
     }
 
     public var lastRoute: String? { status.withLock { $0.point == nil ? $0.route : "point" } }
@@ -96,6 +124,7 @@ extension SQLSession {
         let progress = record.current
         status.withLock { $0.route = progress.route }
         tracer?.ended(record, error: end.error)
+        if end.error != nil { usage.isFailureLogged = true }
         let counters = server.counters
         (end.error == nil ? counters.finished : isCancelled ? counters.cancelled : counters.failed).add()
         if let route = Route(rawValue: progress.route) { counters.routes[route]?.add() }

@@ -6,6 +6,7 @@ internal import ControlStore
 extension SQLSession {
     func followRole() {
         guard !nesting.isLent, case let name = settings.role ?? login.name, name != user.name else { return }
+        usage.role = name
         guard name != login.name else {
             user = login
             return

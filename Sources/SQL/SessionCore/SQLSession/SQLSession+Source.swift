@@ -101,7 +101,8 @@ extension SQLSession {
     ) async throws(LeibrixError) -> SourceReads? {
         guard let datasets = context.datasets, !transaction.holdsSnapshot else { return nil }
         if refusal.cause == .limit {
-            let actions = routed.query?.relations.map { datasets.limitAction($0.key) ?? tenant?.onLimit }
+            let actions = routed.query?.relations.map { datasets.limitAction($0.key) ?? usage.quotas.onLimit }
+            guard !usage.quotas.forbidsSourceOnLimit else { return nil }
             guard actions?.contains(.source) == true, actions?.contains(.error) == false else { return nil }
             control.limitCPU(milliseconds: nil)
         }

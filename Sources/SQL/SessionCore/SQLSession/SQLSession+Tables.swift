@@ -48,7 +48,7 @@ extension SQLSession {
 
     var isReadOnly: Bool {
         server.defaults.isFollower || server.defaults.fence?() != nil
-            || (transaction.isReadOnly ?? derived.isReadOnly) || settings.isLocallyReadOnly
+            || (transaction.isReadOnly ?? derived.isReadOnly) || settings.isLocallyReadOnly || usage.quotas.isReadOnly
     }
 
     package func refuseReadOnly(_ command: String) throws(LeibrixError) {
@@ -58,7 +58,7 @@ extension SQLSession {
             server.defaults.isFollower
             ? "This server is a follower: connect to the primary."
             : settings.isAlwaysReadOnly
-                ? "The session began with transaction_read_only = on." : "SET TRANSACTION READ WRITE, or begin another."
+                ? alwaysReadOnlyHint : "SET TRANSACTION READ WRITE, or begin another."
         throw LeibrixError(.readOnlyTransaction, "cannot execute \(command) in a read-only transaction", hint: hint)
     }
 

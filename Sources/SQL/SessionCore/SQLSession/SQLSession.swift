@@ -31,8 +31,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
     package var tables: TableTransaction?
     /// One that has ended and may be begun again.
     var spareTables: TableTransaction?
-    /// The tenant as of a version of the users' directory.
-    private var knownTenant: KnownTenant?
+    let usage: SessionUsage
     /// What the record of statements keeps of this session.
     package let identity: SessionIdentity
     let tracer: StatementTracer?
@@ -103,6 +102,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
             connection: opening.removeConnectionSetting(), isReplica: replica != nil)
         token = opening.token
         tracer = StatementTracer(identity)
+        usage = SessionUsage(server.queries.usage, server.principals, login: user, tokenRoles: token?.roles ?? [])
         openedMicros = server.clock.wallMicros()
         settings = SessionSettings(
             server.defaults,
@@ -111,6 +111,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
         ) { [users = SessionUsers(server: server, work: work, token: token)] (role) throws(LeibrixError) in
             try users.checkRole(role, for: user)
         }
+        settings.usage = usage
         if let token { settings.setClaims(token.claims) }
         // A setting that was right once stops nobody from connecting.
         let ofAlias: [String: String] = server.databaseAlias?.settings(for: opening.database) ?? [:]
@@ -151,6 +152,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
             return query.statements
         } catch {
             transaction.fail()
+            countRefusal(of: sql, error)
             throw error
         }
     }
@@ -185,12 +187,19 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     private func endRoundTrip(failed: Bool) -> Step<Void> {
         notBusy()
+        if usage.endRoundTrip(failed: failed) { countUnseenFailure() }
         if failed { transaction.fail() }
         suspendPortal()
         (transaction.lastStatementOffset, transaction.hasLaterStatements) = (nil, false)
         if transaction.isBlock { return .done(releaseIdleSnapshot()) }
         guard !failed, held == nil, endReading() else {
-            return .goesOn { [self] () async throws(LeibrixError) in try await endImplicitWork(failed: failed) }
+            return .goesOn { [self] () async throws(LeibrixError) in
+                do throws(LeibrixError) { try await endImplicitWork(failed: failed) } catch {
+                    usage.commitFailed(error)
+                    server.counters.failed.add()
+                    throw error
+                }
+            }
         }
         endImplicitPhase(committed: true)
         return .done
@@ -329,8 +338,7 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     func noteState(_ state: String, _ text: String? = nil, micros: Int64? = nil) {
         let micros = micros ?? server.clock.wallMicros()
-        // The name depends on no catalog or role, whose versions `derived` compares.
-        let application: String = (settings.derived ?? derived).application
+        let application: String = application
         status.withLock { status in
             status.state = state
             if let text { status.text = text } else if let point = status.point { status.text = point.text }
@@ -366,36 +374,9 @@ public final class SQLSession: DoorSession, @unchecked Sendable {
 
     var profile: ExecutionProfile {
         var profile = derived.profile
-        profile.scanRowsMax = currentTenant.scanRowsMax
+        profile.scanRowsMax = usage.quotas.scanRowsMax
         profile.drafts = work.drafts
         return profile
-    }
-
-    /// The session's tenant as it is now.
-    var tenant: TenantRecord? { currentTenant.record }
-
-    /// The record, with what every short statement asks of it: reading those fields copies nothing.
-    final class KnownTenant {
-        let version: UInt64
-        let record: TenantRecord?
-        let limitsConcurrency: Bool
-        let resultRowsMax: Int
-        let scanRowsMax: Int64?
-
-        init(_ record: TenantRecord?, version: UInt64) {
-            (self.record, self.version) = (record, version)
-            limitsConcurrency = record?.concurrency != nil
-            resultRowsMax = Int(record?.maxResultRows ?? .max)
-            scanRowsMax = record?.maxScanRows
-        }
-    }
-
-    var currentTenant: KnownTenant {
-        let version = server.principals.version
-        if let knownTenant, knownTenant.version == version { return knownTenant }
-        let known = KnownTenant(server.principals.tenant(user.tenant), version: version)
-        knownTenant = known
-        return known
     }
 
     /// Lets the snapshot of the transaction go.

@@ -115,7 +115,8 @@ public final class SQLServer: Sendable {
             datasets?.accelerator?.scheduler ?? home?.engine.background.scheduler ?? Scheduler(),
             tenant: tenant ?? TenantRecord.defaultName, monitor: connection,
             cpuNanosPerSecond: configuration.backgroundNanosPerSecond)
-        let reruns: Reruns.Options = Self.rerunOptions(configuration, datasets, principals, tenant: background.tenant)
+        var reruns: Reruns.Options = Self.rerunOptions(configuration, datasets, principals, tenant: background.tenant)
+        reruns.usage = queries.usage
         engine = Engine(
             database: database, limits: (configuration.concurrency, configuration.queueMax, configuration.executorsMax),
             results: results, accelerator: datasets?.accelerator, storesSubqueries: configuration.storesSubqueries,

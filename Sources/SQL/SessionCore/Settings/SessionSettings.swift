@@ -24,6 +24,7 @@ package struct SessionSettings: Sendable {
     private var touched: Set<String> = []
     private let claims: ClaimsGuard
     private var tokenClaims: String?
+    var usage: SessionUsage?
     /// Throws for a role that the session's user may not take.
     private let checkRole: @Sendable (String) throws(LeibrixError) -> Void
 
@@ -101,7 +102,8 @@ package struct SessionSettings: Sendable {
     }
 
     /// Whoever opens a session with transaction_read_only, as for an agent's request, asks for all its transactions.
-    var isAlwaysReadOnly: Bool { started["transaction_read_only"] == "on" }
+    /// So does a role's read_only.
+    var isAlwaysReadOnly: Bool { started["transaction_read_only"] == "on" || usage?.quotas.isReadOnly == true }
 
     package var isLocallyReadOnly: Bool { layers.local["transaction_read_only"] == "on" }
 

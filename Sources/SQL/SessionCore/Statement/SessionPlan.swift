@@ -20,8 +20,11 @@ final class SessionPlan: Sendable {
     let successor = Lock<(basis: PlanBasis, plan: StatementPlan)?>(nil)
     /// The CPU time of making it, until its first execution takes that.
     let planningNanos = Atomic<Int>(0)
+    let kind: StatementKind
 
-    init(_ plan: StatementPlan, _ source: PlanSource? = nil) { (self.plan, self.source) = (plan, source) }
+    init(_ plan: StatementPlan, _ source: PlanSource? = nil) {
+        (self.plan, self.source, kind) = (plan, source, plan.kind)
+    }
 }
 
 extension PreparedStatement {
@@ -39,6 +42,8 @@ extension PreparedStatement {
 
     /// nil for a statement that another server prepared.
     package var sessionPlan: StatementPlan? { (object as? SessionPlan)?.plan }
+
+    var kind: StatementKind { (object as? SessionPlan)?.kind ?? .other }
 
     func takePlanningNanos() -> Int { (object as? SessionPlan)?.planningNanos.exchange(0, ordering: .relaxed) ?? 0 }
 

@@ -20,4 +20,16 @@ package enum StatementPlan: Sendable {
     indirect case gathered(StatementPlan, GatheredLists)
     /// What a `StatementFamily` has planned.
     case family(FamilyPlan)
+
+    var kind: StatementKind {
+        switch self {
+        case .empty: .other
+        case .engine(let plan): plan.parsed.kind
+        case .named(let statement, _): statement.kind
+        case .local(let parsed): parsed.kind
+        case .point(let point), .lifted(let point, _, _): point.parsed.kind
+        case .gathered(let plan, _): plan.kind
+        case .family(let plan): plan.parsed.kind
+        }
+    }
 }

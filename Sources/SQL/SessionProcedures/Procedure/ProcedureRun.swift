@@ -235,7 +235,7 @@ package final class ProcedureRun: @unchecked Sendable {
 
     /// Once through a loop's body; nil goes on.
     private func turn(_ label: String?, _ body: [ProcedureStep]) async throws(LeibrixError) -> Flow? {
-        try control.check()
+        try control.checkInLoop()
         let flow = try await run(body)
         guard case .leaving(let wanted, let isNext) = flow else { return flow == .next ? nil : flow }
         guard wanted == nil || wanted == label else { return flow }

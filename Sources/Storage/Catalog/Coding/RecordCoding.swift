@@ -86,6 +86,7 @@ extension TenantRecord: ControlRecordCoding {
         if let dialect { members.append(JSON.Member("dialect", .string(dialect.rawValue))) }
         if let autoSuspendMS { members.append(JSON.Member("auto_suspend_ms", .integer(autoSuspendMS))) }
         if let resumeWaitMS { members.append(JSON.Member("resume_wait_ms", .integer(resumeWaitMS))) }
+        if let latencyTargetMS { members.append(JSON.Member("latency_target_ms", .integer(latencyTargetMS))) }
         if let databaseAlias { members.append(JSON.Member("database_alias", databaseAlias.json)) }
         if let sourceCollations { members.append(JSON.Member("source_collations", .string(sourceCollations))) }
         if !firstDatabasePrivileges.isEmpty {
@@ -108,6 +109,7 @@ extension TenantRecord: ControlRecordCoding {
             places = known
         }
         (autoSuspendMS, resumeWaitMS) = (json["auto_suspend_ms"]?.integer, json["resume_wait_ms"]?.integer)
+        latencyTargetMS = json["latency_target_ms"]?.integer
         databaseAlias = DatabaseAlias(json: json["database_alias"])
         sourceCollations = json["source_collations"]?.string
         firstDatabasePrivileges = (json["privileges"]?.array ?? []).compactMap { PrivilegeGrant(coded: $0) }
@@ -131,13 +133,14 @@ extension UserRecord: ControlRecordCoding {
                     "stored_key": Self.json(password.storedKey), "server_key": Self.json(password.serverKey),
                 ]
             } ?? .null
-        return [
+        let always: JSON = [
             "name": .string(name), "tenant": .string(tenant), "password": verifier, "administrator": .bool(isAdministrator),
             "member_of": .array(memberOf.sorted().map { .string($0) }), "may_log_in": .bool(mayLogIn),
             "may_create_databases": .bool(mayCreateDatabases), "may_set_claims": .bool(maySetClaims),
             "trusted_sql": .bool(hasTrustedSQL), "id": .optional(id),
             "settings": .object(settings.sorted { $0.key < $1.key }.map { JSON.Member($0.key, .string($0.value)) }),
         ]
+        return limits == RoleLimits() ? always : .object((always.members ?? []) + [JSON.Member("limits", limits.json)])
     }
 
     package init?(json: JSON) {
@@ -148,6 +151,7 @@ extension UserRecord: ControlRecordCoding {
         mayCreateDatabases = json["may_create_databases"]?.bool ?? false
         hasTrustedSQL = json["trusted_sql"]?.bool ?? false
         id = json["id"]?.string
+        limits = RoleLimits(json: json["limits"] ?? .null)
         maySetClaims = json["may_set_claims"]?.bool ?? false
         for member in json["settings"]?.members ?? [] { settings[member.name] = member.value.string }
         guard let stored = json["password"], !stored.isNull else { return }

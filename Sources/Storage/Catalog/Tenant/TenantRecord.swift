@@ -47,13 +47,15 @@ public struct TenantRecord: Sendable, Hashable {
     /// Those that its first database has imported, as the target Collations encodes them.
     package var sourceCollations: String?
     package var firstDatabasePrivileges: [PrivilegeGrant] = []
+    /// For the 95th percentile of its queries.
+    package var latencyTargetMS: Int64?
 
     public init(name: String) { self.name = name }
 
     public static let optionNames = [
         "cpu_reserved", "dataset_memory", "dialect", "max_cpu_time", "on_limit",
         "memory", "cpu", "concurrency", "queue", "statement_timeout", "max_scan_rows", "max_result_rows", "max_datasets",
-        "max_epochs", "connections", "isolation", "auto_suspend", "resume_wait",
+        "max_epochs", "connections", "isolation", "auto_suspend", "resume_wait", "latency_target",
     ]
 
     public func database(_ name: String) -> DatabaseRecord? { databases.first { $0.name == name } }
@@ -112,6 +114,7 @@ public struct TenantRecord: Sendable, Hashable {
             if option.name == "dialect" { record.dialect = nil }
             if option.name == "auto_suspend" { record.autoSuspendMS = nil }
             if option.name == "resume_wait" { record.resumeWaitMS = nil }
+            if option.name == "latency_target" { record.latencyTargetMS = nil }
         }
         for (name, path) in counts where reader.has(name) {
             record[keyPath: path] = try reader.integer(name, in: (name == "queue" ? 0 : 1)...Int64.max)
@@ -130,6 +133,7 @@ public struct TenantRecord: Sendable, Hashable {
             record.isolation = isolation
         }
         try record.readSuspension(options, &reader)
+        record.latencyTargetMS = try reader.milliseconds("latency_target") ?? record.latencyTargetMS
         record.onLimit = try reader.limitAction() ?? record.onLimit
         record.dialect = try reader.dialect() ?? record.dialect
         try reader.finish(allowed: Self.optionNames + TenantPlaces.optionNames)

@@ -23,6 +23,7 @@ public struct UserRecord: Sendable, Hashable {
     public var mayLogIn = true
     /// Tells it from earlier and later roles of its name. nil for `admin`, and for those of releases before 0.9.
     package var id: String?
+    package var limits = RoleLimits()
 
     public init(name: String, tenant: String, password: PasswordVerifier? = nil, isAdministrator: Bool = false) {
         self.name = name

@@ -9,9 +9,22 @@ extension PrincipalDirectory {
     private func usersTable() -> SystemTable {
         let columns: [DataType.Field] = [
             .init("name", .varchar), .init("tenant", .varchar), .init("has_password", .boolean), .init("is_administrator", .boolean),
+            .init("read_only", .boolean), .init("statement_timeout_ms", .bigInt), .init("max_result_rows", .bigInt),
+            .init("max_scan_rows", .bigInt), .init("concurrency", .bigInt), .init("cpu_quota_ms", .bigInt),
+            .init("cpu_quota_period", .varchar), .init("latency_target_ms", .bigInt),
         ]
         return SystemTable(schema: "leibrix", name: "users", columns: columns) { [self] () throws(LeibrixError) in
-            users.map { [.string($0.name), .string($0.tenant), .boolean($0.password != nil), .boolean($0.isAdministrator)] }
+            users.map { user in
+                let limits: RoleLimits = user.limits
+                return [
+                    .string(user.name), .string(user.tenant), .boolean(user.password != nil),
+                    .boolean(user.isAdministrator), .boolean(limits.isReadOnly), .optional(limits.statementTimeoutMS),
+                    .optional(limits.maxResultRows), .optional(limits.maxScanRows), .optional(limits.concurrency),
+                    .optional(limits.cpuQuotaMS),
+                    .optional(limits.cpuQuotaMS.map { _ in limits.cpuQuotaPeriod.rawValue }),
+                    .optional(limits.latencyTargetMS),
+                ]
+            }
         }
     }
 

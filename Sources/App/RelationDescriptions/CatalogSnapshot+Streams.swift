@@ -1,10 +1,10 @@
 internal import Catalog
-internal import PostgresCatalog
+package import PostgresCatalog
 internal import SQLSyntax
 
 extension CatalogSnapshot {
     /// Marks sources and streams, and the views that read them, directly or not.
-    mutating func markStreamedRelations() {
+    package mutating func markStreamedRelations() {
         var found: [Int] = relations.indices.filter { relations[$0].kind == .foreign }
         for place in found { relations[place].isStreamed = true }
         while let read = found.popLast().map({ DatasetName(schema: relations[$0].schema, name: relations[$0].name) }) {

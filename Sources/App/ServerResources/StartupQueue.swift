@@ -3,18 +3,20 @@ internal import ServerConfiguration
 
 /// Starts tenants' processes, as many at a time as there are processors. Started all at
 /// once, each would be as late as the last.
-final class StartupQueue: Sendable {
+package final class StartupQueue: Sendable {
     /// A start that takes longer goes on beside the next ones.
     private static let turnMS = 5_000
 
     private let turns = BlockingPool(name: "tenant-turns", threads: max(2, Machine.processors))
     private let unfinished = Lock(0)
 
+    package init() {}
+
     /// Those that wait for their turn, or have neither started nor failed yet.
-    var count: Int { unfinished.withLock { $0 } }
+    package var count: Int { unfinished.withLock { $0 } }
 
     /// Blocks until it is the caller's turn. Returns the function that ends it.
-    func awaitTurn() -> @Sendable () -> Void {
+    package func awaitTurn() -> @Sendable () -> Void {
         let given = Doorbell()
         let end = Lock<Callback<@Sendable () -> Void>?>(nil)
         add { ended in
@@ -26,7 +28,7 @@ final class StartupQueue: Sendable {
     }
 
     /// `start` returns at once, and calls its argument when the start has ended.
-    func add(_ start: @escaping @Sendable (_ ended: @escaping @Sendable () -> Void) -> Void) {
+    package func add(_ start: @escaping @Sendable (_ ended: @escaping @Sendable () -> Void) -> Void) {
         unfinished.withLock { $0 += 1 }
         turns.start { [self] in
             let done = Doorbell()
