@@ -218,7 +218,7 @@ def heads(tenant):
 
 @checked
 def closed_head():
-    """after a shutdown no write is taken until the archive knows of the start, but after a crash it is"""
+    """after a shutdown no write is taken until the archive knows of the start, nor in a new database, but after a crash it is"""
     server = primary("main")
     execute(server, "CREATE TABLE t AS SELECT 1 AS n", "CREATE SOURCE s (n int)")
     stop(server)
@@ -235,7 +235,17 @@ def closed_head():
     server.process.kill()
     server.process.wait()
     os.rename(f"{folder}/archive", f"{folder}/away")
-    primary("main").execute("INSERT INTO t VALUES (3)")
+    server = primary("main")
+    server.execute("INSERT INTO t VALUES (3)")
+    server.execute("CREATE DATABASE fresh")
+    refused_write = failure(connect(server, "fresh").execute, "CREATE TABLE t (n int)")
+    assert "until it has reached its log archive" in str(refused_write)
+    # A directory of release 0.8 does not say whether its heads are open.
+    server.process.kill()
+    server.process.wait()
+    for marker in pathlib.Path(server.folder).rglob("archive-open"):
+        marker.unlink()
+    assert "until it has reached its log archive" in str(refusal(primary("main"), "INSERT INTO t VALUES (4)"))
 
 
 @checked
@@ -364,11 +374,11 @@ def late_mount():
 def outage():
     """a restore to a time while the archive was away has that time's databases, views and users, or is refused"""
     server = primary("main")
-    execute(server, "CREATE USER leaver", "CREATE DATABASE gone")
+    execute(server, "CREATE USER leaver", "CREATE DATABASE gone", "CREATE DATABASE shop")
     connect(server, "gone").execute("CREATE TABLE t (n int)")
     settle(server)
     os.rename(f"{folder}/archive", f"{folder}/away")
-    execute(server, "CREATE DATABASE shop", "DROP USER leaver", "CREATE SOURCE s (n int)",
+    execute(server, "CREATE DATABASE later", "DROP USER leaver", "CREATE SOURCE s (n int)",
             "CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM s", "INSERT INTO s VALUES (1), (2)")
     connect(server, "shop").execute("CREATE TABLE orders AS SELECT 5 AS n")
     # Definitions are looked at as often as an upload is tried.
@@ -383,6 +393,7 @@ def outage():
     assert "database gone: left out" in run("restore", url, "--data", "copy/data", "--to", moment, "--partial")
     copy = serve("copy")
     equal((one(connect(copy, "shop"), "TABLE orders"), one(copy, "TABLE total")), (5, 2))
+    equal(one(connect(copy, "later"), "SELECT 1"), 1)
     assert failure(connect, copy, "gone") and not one(copy, "SELECT count(*) FROM pg_roles WHERE rolname = 'leaver'")
 
     # The times of changes are lost with the process.

@@ -12,7 +12,7 @@ package final class DatabaseUploader: Sendable {
         var isClosed = false
         /// The head is known to be open.
         var isHeadOpen: Bool = false
-        /// From when the marker is durable until the last round is no longer waited for. After that the database may be
+        /// From when the marker is gone until the last round is no longer waited for. After that the database may be
         /// opened again, and a late round must leave its head open.
         var mayCloseHead: Bool = false
         var hasHandedOver: Bool = false
@@ -29,7 +29,8 @@ package final class DatabaseUploader: Sendable {
     private let source: ArchiveSource
     private let chunks: ChunkWriter
     private let status: ArchiveStatus
-    private let marker: ClosedMarker
+    /// Locked, so that a late opening cannot write it behind its removal.
+    private let marker: Lock<OpenMarker>
     private let writer: Lock<SeriesWriter>
     private let control = Lock(Control())
     private let background = BlockingPool(name: "archive-work", threads: 2)
@@ -41,7 +42,7 @@ package final class DatabaseUploader: Sendable {
         _ options: ArchiveOptions, _ status: ArchiveStatus
     ) {
         guard let tables = TableExport(engine) else { return nil }
-        marker = ClosedMarker(tables.disk, directory: tables.folder)
+        marker = Lock(OpenMarker(tables.disk, directory: tables.folder, location: bucket.location))
         let series = Series(bucket, name)
         let (source, chunks) = (ArchiveSource(tables), ChunkWriter(series))
         (self.ownership, self.home, self.options) = (ownership, home, options)
@@ -84,7 +85,7 @@ package final class DatabaseUploader: Sendable {
     /// Returns whether the series has no entry yet.
     private func awaitOpenHead() -> Bool {
         guard home?.isClaimed ?? true, ownership.fence == nil else { return false }
-        let mayBeClosed: Bool = marker.exists
+        let mayBeClosed: Bool = !marker.withLock { $0.exists }
         if mayBeClosed { source.pauseWrites(.archiveIsClosed) }
         let done = Doorbell()
         let isNew = Lock(false)
@@ -105,15 +106,19 @@ package final class DatabaseUploader: Sendable {
         let isNew: Bool = try writer.openHead()
         control.withLock { $0.isHeadOpen = true }
         source.pauseWrites(nil)
-        // A marker that stays only makes the next start wait for the bucket.
-        if !control.withLock({ $0.isClosing }) { try? marker.remove() }
+        marker.withLock { marker in
+            // A missing marker only makes the next start wait for the bucket.
+            if !control.withLock({ $0.isClosing || $0.mayCloseHead }) { try? marker.write() }
+        }
         return isNew
     }
 
-    /// Without the marker the head stays open, which promises nothing.
+    /// If the marker cannot be removed the head stays open, which promises nothing.
     private func allowClosingHead() {
-        guard home?.isClaimed ?? true, ownership.fence == nil, (try? marker.write()) != nil else { return }
-        control.withLock { $0.mayCloseHead = true }
+        guard home?.isClaimed ?? true, ownership.fence == nil else { return }
+        marker.withLock { marker in
+            if (try? marker.remove()) != nil { control.withLock { $0.mayCloseHead = true } }
+        }
     }
 
     /// Whether closing now would leave nothing behind.
@@ -185,6 +190,8 @@ package final class DatabaseUploader: Sendable {
         do throws(LeibrixError) {
             try writer.withLock { (writer) throws(LeibrixError) in
                 guard let epoch = ownership.handoverEpoch, !control.withLock({ $0.hasHandedOver }) else { return }
+                // The other server has the archive in any case, so a failure must not keep the last commits from it.
+                marker.withLock { try? $0.remove() }
                 try writer.handOver(epoch: epoch)
             }
             control.withLock { $0.hasHandedOver = true }
@@ -231,7 +238,7 @@ extension LeibrixError {
     fileprivate static var archiveIsClosed: LeibrixError {
         LeibrixError(
             .notReady, "the database takes no writes until it has reached its log archive",
-            detail: "The archive says that it has all commits since the last shutdown or suspension.",
+            detail: "Until then a restore or a promotion would take the archive for complete.",
             hint: "See the error in leibrix.archive. To write without the archive, restart without archive.url.")
     }
 }
