@@ -1,4 +1,5 @@
-// Left out because engines differ in them: division, comparisons of floats (NaN), casts that round or need a time zone, changes of case, backslashes.
+// What an engine may compare, and which constants it may get, is decided in scans/conditions.cpp. Left out here,
+// because engines differ in them: division, casts that round or need a time zone, and changes of case.
 #include "Plugins/DuckDBPostgres/functions/numeric/open_type.hpp"
 #include "remote.hpp"
 
@@ -20,8 +21,8 @@ static bool IsCivil(const LogicalType &type) {
 
 string Writer::Key(const Expression &expression) const {
 	auto &type = expression.return_type;
-	bool is_text = type.id() == LogicalTypeId::VARCHAR && !type.HasAlias() && StringType::GetCollation(type).empty();
-	Require(is_text ? compares_texts : IsExact(type) || IsCivil(type) || type == LogicalType::BOOLEAN || type == LogicalType::TIMESTAMP_TZ);
+	Require(scans::ComparesAlike(reader, ExpressionType::COMPARE_LESSTHAN, type));
+	bool is_text = type.id() == LogicalTypeId::VARCHAR;
 	if (is_text && is_postgres) {
 		return "(" + Text(expression) + " COLLATE \"C\")";
 	}
@@ -87,12 +88,11 @@ string Writer::Constant(const Value &value) const {
 	if (type == LogicalType::DOUBLE && Value::IsFinite(value.GetValue<double>())) {
 		return "CAST('" + text + "' AS " + TypeName(type) + ")";
 	}
-	if (type == LogicalType::VARCHAR) {
-		Require(text.find_first_of(string("\\\0", 2)) == string::npos);
+	// Here a text need only arrive unchanged. `Key` asks whether it may be compared.
+	Require(scans::ComparesAlike(scans::Reader::SQL, ExpressionType::COMPARE_EQUAL, type, &value));
+	if (type.id() == LogicalTypeId::VARCHAR) {
 		return value.ToSQLString();
 	}
-	// Years 1 to 9999.
-	Require((IsCivil(type) || type == LogicalType::TIMESTAMP_TZ) && text.find('-') == 4 && text.find("BC") == string::npos);
 	if (type == LogicalType::DATE) {
 		return "DATE '" + text + "'";
 	}

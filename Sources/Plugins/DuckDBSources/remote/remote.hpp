@@ -1,5 +1,6 @@
 // Plans as the SQL of another engine. Only what is known to mean the same there is written: for anything else these functions throw `Unsaid`.
 #pragma once
+#include "../scans/conditions.hpp"
 #include "Plugins/DuckDBScan/engine.hpp"
 
 #include "duckdb/planner/expression/list.hpp"
@@ -40,7 +41,8 @@ class Writer {
 public:
 	Writer(ClientContext &context, const string &dialect)
 		: context(context), is_trino(dialect == "trino"), is_postgres(dialect == "postgres"),
-		  is_mysql(StringUtil::StartsWith(dialect, "mysql")), compares_texts(dialect != "mysql") {}
+		  is_mysql(StringUtil::StartsWith(dialect, "mysql")),
+		  reader(dialect == "mysql" ? scans::Reader::SQL_COLLATED : scans::Reader::SQL) {}
 
 	string Text(const Expression &expression) const;
 	// Of what is compared, grouped or sorted.
@@ -58,7 +60,8 @@ private:
 	string Aggregate(const BoundAggregateExpression &call) const;
 
 	ClientContext &context;
-	const bool is_trino, is_postgres, is_mysql, compares_texts;
+	const bool is_trino, is_postgres, is_mysql;
+	const scans::Reader reader;
 };
 
 // queries.cpp

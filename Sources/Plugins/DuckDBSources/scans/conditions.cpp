@@ -1,5 +1,6 @@
-// The list of what a reader may get: comparisons of a whole column with constants, joined by AND and OR. Everything
-// else stays here. The reasons for what is missing:
+// The list of what a source may compare. A reader gets comparisons of a whole column with constants, joined by AND and
+// OR. A delegated query also joins, groups and sorts by it. Everything else stays here. The reasons for what is
+// missing:
 //
 //   floats       a file's bounds leave NaN out, and MySQL compares a FLOAT as a double
 //   decimals     lakes round their bounds, and the Iceberg reader truncates them wrongly
@@ -31,9 +32,10 @@ bool IsTimestamp(const LogicalType &type) {
 	return type == LogicalType::TIMESTAMP || type == LogicalType::TIMESTAMP_TZ || type == LogicalType::TIMESTAMP_NS;
 }
 
-// Every character set has these, and no server reads one as an escape.
-bool IsPlainText(const string &text) {
-	return std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c <= '~' && c != '\\'; });
+// No server reads one of these as an escape. A reader's server need not have more than ASCII.
+bool IsPlainText(Reader reader, const string &text) {
+	return std::all_of(text.begin(), text.end(),
+	                   [&](char c) { return c != '\\' && (reader == Reader::SQL ? c != '\0' : c >= ' ' && c <= '~'); });
 }
 
 bool IsListedTime(Reader reader, const Value &time) {
@@ -45,30 +47,6 @@ bool IsListedTime(Reader reader, const Value &time) {
 	}
 	auto day = is_date ? ticks : ticks / TicksPerDay(time.type());
 	return day > FIRST_DAY_OF_YEAR_1 && day < FIRST_DAY_OF_YEAR_10000;
-}
-
-bool IsListed(Reader reader, Comparison comparison, const Value &constant) {
-	auto &type = constant.type();
-	bool is_equality = comparison == Comparison::COMPARE_EQUAL;
-	if (reader == Reader::OTHER || constant.IsNull() || type.HasAlias()) {
-		return false;
-	}
-	if (type == LogicalType::DATE || IsTimestamp(type)) {
-		return IsListedTime(reader, constant);
-	}
-	switch (type.id()) {
-	case LogicalTypeId::BOOLEAN:
-		return is_equality && reader != Reader::MYSQL;
-	case LogicalTypeId::DECIMAL:
-		return !IsLake(reader);
-	case LogicalTypeId::VARCHAR:
-		return (is_equality || IsLake(reader)) && IsPlainText(StringValue::Get(constant));
-	case LogicalTypeId::ENUM:
-	case LogicalTypeId::UUID:
-		return is_equality && reader == Reader::POSTGRES && IsPlainText(constant.ToString());
-	default:
-		return IsSignedInteger(type) || (type.IsIntegral() && reader == Reader::MYSQL);
-	}
 }
 
 Bound Compared(const Expression &column, Comparison comparison, Value constant) {
@@ -114,8 +92,8 @@ Bound ComparisonForSource(Reader reader, const Expression &left, Comparison comp
 		return ComparisonForSource(reader, right, FlipComparisonExpression(comparison), left);
 	}
 	auto constant = ConstantOf(right);
-	if (!ColumnOf(left) || !constant || constant->type() != left.return_type ||
-	    !IsListed(reader, comparison, *constant) || (IsLake(reader) && comparison == Comparison::COMPARE_NOTEQUAL)) {
+	if (!ColumnOf(left) || !constant || constant->type() != left.return_type || constant->IsNull() ||
+	    !ComparesAlike(reader, comparison, left.return_type, &*constant)) {
 		return nullptr;
 	}
 	return IsLake(reader) && IsTimestamp(left.return_type) ? InWholeMilliseconds(left, comparison, *constant)
@@ -133,6 +111,44 @@ Bound ListForSource(Reader reader, const BoundOperatorExpression &list) {
 }
 
 } // namespace
+
+bool ComparesAlike(Reader reader, Comparison comparison, const LogicalType &type, const Value *constant) {
+	bool is_equality = comparison == Comparison::COMPARE_EQUAL;
+	bool is_delegated = reader == Reader::SQL || reader == Reader::SQL_COLLATED;
+	if (reader == Reader::OTHER || type.HasAlias() || (IsLake(reader) && comparison == Comparison::COMPARE_NOTEQUAL)) {
+		return false;
+	}
+	if (type == LogicalType::DATE || IsTimestamp(type)) {
+		if (is_delegated && type == LogicalType::TIMESTAMP_NS) {
+			return false;
+		}
+		return constant ? IsListedTime(reader, *constant)
+		                : is_delegated || (reader == Reader::LAKE && type == LogicalType::DATE);
+	}
+	// A reader would write such a value in its own way.
+	if (!constant && !is_delegated) {
+		return IsSignedInteger(type);
+	}
+	switch (type.id()) {
+	case LogicalTypeId::BOOLEAN:
+		return is_delegated || (is_equality && reader != Reader::MYSQL);
+	case LogicalTypeId::DECIMAL:
+		return !IsLake(reader);
+	case LogicalTypeId::HUGEINT:
+		return is_delegated || reader == Reader::MYSQL;
+	case LogicalTypeId::VARCHAR:
+		if (is_delegated ? reader != Reader::SQL || !StringType::GetCollation(type).empty()
+		                 : !is_equality && !IsLake(reader)) {
+			return false;
+		}
+		return !constant || IsPlainText(reader, StringValue::Get(*constant));
+	case LogicalTypeId::ENUM:
+	case LogicalTypeId::UUID:
+		return is_equality && reader == Reader::POSTGRES && IsPlainText(reader, constant->ToString());
+	default:
+		return IsSignedInteger(type) || (type.IsIntegral() && reader == Reader::MYSQL);
+	}
+}
 
 Bound ConditionForSource(Reader reader, const Expression &condition) {
 	switch (condition.GetExpressionClass()) {
@@ -160,10 +176,6 @@ Bound ConditionForSource(Reader reader, const Expression &condition) {
 		bool is_list = condition.type == Comparison::COMPARE_IN;
 		return is_list ? ListForSource(reader, condition.Cast<BoundOperatorExpression>()) : nullptr;
 	}
-}
-
-bool TakesAnyValue(Reader reader, const LogicalType &type) {
-	return reader != Reader::OTHER && (IsSignedInteger(type) || (reader == Reader::LAKE && type == LogicalType::DATE));
 }
 
 } // namespace lbx::scans

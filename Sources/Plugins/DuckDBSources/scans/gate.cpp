@@ -111,7 +111,7 @@ void RemoveUnlistedJoinFilters(LogicalOperator &plan) {
 	auto is_unlisted = [&](const JoinFilterPushdownFilter &filter) {
 		auto reader = readers.find(filter.dynamic_filters.get());
 		return reader != readers.end() && std::any_of(filter.columns.begin(), filter.columns.end(), [&](auto &column) {
-				   return !TakesAnyValue(reader->second, column.storage_type);
+				   return !ComparesAlike(reader->second, ExpressionType::COMPARE_EQUAL, column.storage_type);
 			   });
 	};
 	EachOperator(plan, [&](LogicalOperator &op) {
