@@ -20,8 +20,8 @@ public enum SchemaChange: Sendable, Hashable {
             guard let found = byName.removeValue(forKey: column.foldedName) else {
                 return .incompatible(reason: "column \"\(column.name)\" is gone from the source")
             }
-            // char(n) pads its values, and ignores trailing blanks. The records of early releases declare nothing.
-            if let was = column.declared, was != found.declared, [was.oid, found.declared?.oid].contains(1042) {
+            // char(n) pads its values, and ignores trailing blanks.
+            if column.declared != found.declared, [column.declared?.oid, found.declared?.oid].contains(1042) {
                 return .incompatible(reason: "column \"\(column.name)\" changed from or to char(n)")
             }
             if found.type == column.type || canHold(found.type, in: column.type) {
