@@ -4,6 +4,7 @@ import json
 import operator
 import os
 import threading
+import warnings
 import weakref
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future, wait
@@ -13,7 +14,7 @@ from typing import Literal, Self, TypeVar
 
 import pyarrow as pa
 
-from ._native import Error, Handle, call, encode, get, is_forked, text
+from ._native import DatabaseWarning, Error, Handle, call, encode, get, is_forked, text
 from ._rows import Pushable, Result, arrow_stream, parameter_batch, read_batch, read_schema
 from ._stream import Stream
 
@@ -23,6 +24,11 @@ T = TypeVar("T")
 def _close(connection: Handle) -> None:
     if not is_forked():
         call("close", connection)
+
+
+def _warn(messages: str, stacklevel: int) -> None:
+    for message in json.loads(messages):
+        warnings.warn(message, DatabaseWarning, stacklevel=stacklevel + 1)
 
 
 class Database:
@@ -49,7 +55,9 @@ class Database:
     def stream(self, sql: str, *parameters: object) -> Stream:
         """The rows of one statement as they are read, in a session of its own."""
         values = parameter_batch(parameters)
-        return Stream(Handle("stream", "query_stream", self._connection, encode(sql), values), self)
+        handle = Handle("stream", "query_stream", self._connection, encode(sql), values)
+        _warn(text("stream_warnings", handle), stacklevel=2)
+        return Stream(handle, self)
 
     def push(self, source: str, rows: Pushable) -> int:
         """Gives rows to a source, and returns their number once they are durable and every view reflects them."""
@@ -103,6 +111,11 @@ class Database:
         self.close()
 
     def _statement(self, run: Callable[[], T]) -> T:
+        result, messages = self._interruptibly(lambda: (run(), text("warnings", self._connection)))
+        _warn(messages, stacklevel=3)
+        return result
+
+    def _interruptibly(self, run: Callable[[], T]) -> T:
         """The main thread cannot handle Ctrl-C during a native call, so it leaves the call to another."""
         outcome: Future[T] = Future()
 

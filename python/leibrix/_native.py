@@ -31,6 +31,10 @@ class Error(Exception):
         return f"{self.code}: {self.message}" + (f"\nHint: {self.hint}" if self.hint else "")
 
 
+class DatabaseWarning(UserWarning):
+    """A warning of a statement, such as that it has read a stale dataset."""
+
+
 def version() -> str:
     return str(_library.leibrix_version().decode())
 

@@ -11,11 +11,15 @@ public final class LeibrixSession: Sendable {
     private let servers: TenantServers
     private let isOpen = Atomic<Bool>(true)
     private let zone = Lock(TimeZone(offset: 0))
+    private let lastWarnings = Lock<[LeibrixError]>([])
 
     package init(_ session: SQLSession, _ servers: TenantServers) {
         self.session = session
         self.servers = servers
     }
+
+    /// Those of the last `execute` or `query`, such as that of a stale dataset.
+    public var warnings: [LeibrixError] { lastWarnings.withLock { $0 } }
 
     /// Ends what the session runs just now; it fails with `cancelled`. Any thread.
     public func cancel() { servers.cancel(session.cancelKey) }
@@ -40,6 +44,7 @@ public final class LeibrixSession: Sendable {
     }
 
     package func execute(_ sql: String, bound parameters: [Parameter]) async throws(LeibrixError) -> String {
+        lastWarnings.withLock { $0 = [] }
         let texts = try session.split(sql)
         guard texts.count == 1 || parameters.isEmpty else {
             throw LeibrixError(.syntax, "parameters go with one statement, not \(texts.count)", hint: "Execute them one by one.")
@@ -58,6 +63,7 @@ public final class LeibrixSession: Sendable {
     package func query(_ sql: String, bound parameters: [Parameter], closesSession: Bool) async throws(LeibrixError)
         -> QueryRows
     {
+        lastWarnings.withLock { $0 = [] }
         let texts = try session.split(sql)
         guard texts.count == 1 else {
             throw LeibrixError(.syntax, "a query is one statement, not \(texts.count)", hint: "execute(…) runs several.")
@@ -87,7 +93,9 @@ public final class LeibrixSession: Sendable {
             let (executed, execution) = try await session.executeFollowingColumns(
                 statement, declaredTypes: types, parameters: values)
             let fields = executed.rowColumns.map { DataType.Field($0.name, $0.type) }
-            return QueryRows(fields, execution, session, closesSession ? self : nil)
+            let rows = QueryRows(fields, execution, session, closesSession ? self : nil)
+            lastWarnings.withLock { $0 += rows.warnings }
+            return rows
         } catch {
             try? await session.endImplicitTransaction(failed: true).finished()
             throw error
@@ -133,6 +141,8 @@ public final class QueryRows: AsyncSequence, AsyncIteratorProtocol, @unchecked S
     private var row = 0
     private var count = 0
     private var isOver = false
+    /// Those of the statement, such as that of a stale dataset.
+    public let warnings: [LeibrixError]
 
     package init(_ columns: [DataType.Field], _ execution: SQLExecution, _ session: SQLSession, _ owner: LeibrixSession?) {
         self.columns = columns
@@ -140,6 +150,7 @@ public final class QueryRows: AsyncSequence, AsyncIteratorProtocol, @unchecked S
         self.execution = execution
         self.session = session
         self.owner = owner
+        warnings = execution.takeNotices().filter { $0.level == .warning }
     }
 
     deinit {

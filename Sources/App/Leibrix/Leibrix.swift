@@ -59,6 +59,7 @@ public final class Leibrix: Sendable {
         let session = try session()
         do throws(LeibrixError) {
             let tag = try await session.execute(sql, parameters)
+            Self.log(session.warnings)
             await session.close()
             return tag
         } catch {
@@ -83,6 +84,7 @@ public final class Leibrix: Sendable {
         let session = try session()
         do throws(LeibrixError) {
             let rows = try await session.query(sql, parameters, closesSession: true)
+            Self.log(rows.warnings)
             var records: [Record] = []
             while let row = try await rows.next() { records.append(try row.decode(type)) }
             return records
@@ -90,6 +92,11 @@ public final class Leibrix: Sendable {
             await session.close()
             throw error
         }
+    }
+
+    /// For calls whose results have no place for them.
+    private static func log(_ warnings: [LeibrixError]) {
+        for warning in warnings { Log.warning("statement.warning", .text("message", warning.message)) }
     }
 
     // MARK: the end

@@ -108,9 +108,9 @@ extension MirrorEngine {
 
     /// Every read of a mirror asks this, so the healthy case returns before any search. A source that is back within
     /// seconds has caused no outage.
-    package func outage(of table: TableDefinition) -> (sinceNanos: UInt64, cause: String?)? {
+    package func outage(of table: TableDefinition) -> String? {
         guard let origin = table.mirror else { return nil }
-        if let failure = origin.failure { return (0, failure) }
+        if let failure = origin.failure { return failure }
         guard let shared = state(of: origin.catalog) else { return nil }
         let followed: UInt64 = shared.followedNanos.withLock { $0 }
         let isRecent: Bool = Clock.system.monotonicNanos() - followed <= MirrorLimits.silenceNanos
@@ -118,8 +118,9 @@ extension MirrorEngine {
         let mirrors: [MirroredTable] = shared.mirrors(of: origin.catalog, in: tables.catalog)
         guard let mirror = mirrors.first(where: { $0.id == table.id }), !tables.isPaused(mirrors) else { return nil }
         let current: MirrorStatus = status(of: mirror)
-        if mirror.state.staleReason != nil { return current.state == .retrying ? (0, current.error) : nil }
-        return !isRecent && [.retrying, .connecting].contains(current.state) ? (followed, current.error) : nil
+        let cause: String = current.error ?? "its source does not answer"
+        if mirror.state.staleReason != nil { return current.state == .retrying ? cause : nil }
+        return !isRecent && [.retrying, .connecting].contains(current.state) ? cause : nil
     }
 
     private func status(of mirror: MirroredTable) -> MirrorStatus {

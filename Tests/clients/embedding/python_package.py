@@ -2,6 +2,7 @@
 
   python_package.py FOLDER
 """
+import contextlib
 import datetime as dt
 import os
 import signal
@@ -9,6 +10,7 @@ import subprocess
 import sys
 import time
 import uuid
+import warnings
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
@@ -179,6 +181,20 @@ def _() -> None:
     equal(db.query("SELECT max(id) FROM ids").to_tuples(), [(2,)])
     children = subprocess.run(["ps", "-o", "args", "--ppid", str(os.getpid())], capture_output=True, text=True).stdout
     assert " loader" in children, children
+
+
+@checked
+def _() -> None:
+    """each statement that reads a stale dataset issues a warning"""
+    (folder / "lake/ids.csv").unlink()
+    with contextlib.suppress(leibrix.Error):
+        db.execute("REFRESH DATASET ids")
+    for run in db.query, db.query, db.execute, db.stream:
+        with warnings.catch_warnings(record=True, action="always") as caught:
+            run("SELECT max(id) FROM ids")
+            run("SELECT 1")
+        equal([(each.category, each.filename) for each in caught], [(leibrix.DatabaseWarning, __file__)])
+        assert 'dataset "ids" may be stale' in str(caught[0].message)
 
 
 @checked

@@ -146,7 +146,7 @@ with postgres("wal_level=logical") as (source, _):
 
         @checked
         def outage():
-            """a session is warned once of rights that cannot be read and of a mirror that has lost its source"""
+            """a session is warned once of rights that cannot be read, and each statement of a mirror without a source"""
             reads = "SELECT count(*) FROM listed", "SELECT firm FROM mirrored WHERE id = 1"
             equal(warnings(connect("bi"), reads[0]), "")
             sessions = connect("bi"), server.connect("admin")
@@ -157,11 +157,12 @@ with postgres("wal_level=logical") as (source, _):
 
                 def has_both(session=session, sql=sql, seen=seen):
                     seen.append(warnings(session, sql))
-                    for text in "grants and policies may be stale", 'mirror "mirrored" may be stale':
-                        assert "".join(seen).count(text) == 1, (sql, "".join(seen))
+                    equal("".join(seen).count("grants and policies may be stale"), 1)
+                    equal(seen[-1].count('mirror "mirrored" may be stale'), 1)
 
                 eventually(has_both, AssertionError, 60)
-                equal(warnings(session, sql), "")
+                for _ in range(2):
+                    has_both()
             source.execute("ALTER USER bi LOGIN")
             eventually(lambda: equal(warnings(connect("bi"), reads[0]), ""), AssertionError)
 

@@ -7,7 +7,7 @@ import sys
 
 from browser import Tab, card, launch, problems
 from check import checked, done, equal
-from own_server import Server
+from own_server import Server, refusal
 from playwright.sync_api import expect, sync_playwright
 
 program, folder = sys.argv[1:3]
@@ -51,6 +51,18 @@ with server, sync_playwright() as playwright:
         page.keyboard.press("Enter")
         page.get_by_role("button", name="Embed", exact=True).click()
         expect(page.get_by_role("dialog")).to_contain_text("published only for this server's users")
+
+    @checked
+    def staleness():
+        """a page, and a query's result, warn of a dataset whose refreshes fail"""
+        (lake / "orders.csv").unlink()
+        refusal(server, "REFRESH DATASET orders")
+        page.reload()
+        expect(page.locator(".explore .warning", has_text="may be stale").locator("p")).to_have_count(1)
+        page.get_by_role("button", name="SQL of Rows").click()
+        page.get_by_role("button", name="Open in the editor").first.click()
+        page.get_by_role("button", name="Run").click()
+        expect(page.locator(".warning", has_text='"orders" may be stale')).to_be_visible()
 
     @checked
     def no_problems():

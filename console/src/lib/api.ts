@@ -6,6 +6,7 @@ export interface Result {
   columns: Column[];
   rows: unknown[][];
   truncated?: boolean;
+  warnings?: { message: string }[];
   statistics: { command: string; route: string | null; elapsed_ms: number };
 }
 

@@ -1,4 +1,5 @@
 // swift-format-ignore-file: AlwaysUseLowerCamelCase
+internal import Base
 internal import CLeibrix
 internal import Columnar
 internal import Glibc
@@ -29,6 +30,20 @@ public func leibrix_query(_ connection: OpaquePointer?, _ sql: CText, _ paramete
             return ResultHandle(rows.columns, batches)
         }
     }
+}
+
+@c @implementation
+public func leibrix_warnings(_ connection: OpaquePointer?, _ out: TextOutput) -> Int32 {
+    unsafe status(text: out) { try unsafe ConnectionHandle.from(connection).warnings().messagesAsJSON }
+}
+
+@c @implementation
+public func leibrix_stream_warnings(_ stream: OpaquePointer?, _ out: TextOutput) -> Int32 {
+    unsafe status(text: out) { try unsafe StreamHandle.from(stream).source.warnings.messagesAsJSON }
+}
+
+extension [LeibrixError] {
+    fileprivate var messagesAsJSON: String { JSON.array(map { .string($0.message) }).text() }
 }
 
 @c @implementation

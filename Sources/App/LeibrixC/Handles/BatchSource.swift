@@ -6,6 +6,7 @@ internal import StreamHost
 /// What a stream handle reads: a query or a subscription. Only `cancel` is called concurrently with the others.
 protocol BatchSource: Sendable {
     var columns: [DataType.Field] { get }
+    var warnings: [LeibrixError] { get }
     /// A batch that is available without waiting.
     func poll() throws(LeibrixError) -> Batch?
     /// nil at the end.
@@ -15,6 +16,7 @@ protocol BatchSource: Sendable {
 }
 
 extension StreamSubscription: BatchSource {
+    var warnings: [LeibrixError] { [] }
     func close() { cancel() }
 }
 
@@ -23,6 +25,7 @@ struct QueryBatches: BatchSource {
     let session: LeibrixSession
 
     var columns: [DataType.Field] { rows.columns }
+    var warnings: [LeibrixError] { rows.warnings }
     func poll() -> Batch? { nil }
     func next() async throws(LeibrixError) -> Batch? { try await rows.nextBatch() }
     func cancel() { session.cancel() }

@@ -79,6 +79,8 @@ final class ConnectionHandle: Handle, Sendable {
 
     func withDatabase<T>(_ body: (Leibrix) throws -> T) throws -> T { try call { database, _ in try body(database) } }
 
+    func warnings() throws -> [LeibrixError] { try call { _, session in session.warnings } }
+
     func withSession<T: Sendable>(_ body: @escaping @Sendable (LeibrixSession) async throws -> T) throws -> T {
         try sessionTurn.withLock { _ in try call { _, session in try blocking { try await body(session) } } }
     }

@@ -110,6 +110,9 @@ int leibrix_execute(leibrix_connection *connection, const char *sql, const leibr
 /// The same for one statement, with all of its rows in memory.
 int leibrix_query(leibrix_connection *connection, const char *sql, const leibrix_batch *parameters,
                   leibrix_result **out);
+/// The warnings of the connection's last leibrix_execute or leibrix_query, such as that of a stale dataset, as a JSON
+/// array of messages.
+int leibrix_warnings(leibrix_connection *connection, char **out);
 /// Cancels the leibrix_execute or leibrix_query that another thread is running.
 int leibrix_interrupt(leibrix_connection *connection);
 /// Checkpoints all streams now.
@@ -139,6 +142,8 @@ int leibrix_stream_next(leibrix_stream *stream, leibrix_batch **out);
 int leibrix_stream_try_next(leibrix_stream *stream, int32_t timeout_ms, leibrix_batch **out);
 bool leibrix_stream_is_active(const leibrix_stream *stream);
 int leibrix_stream_schema(const leibrix_stream *stream, leibrix_schema **out);
+/// The warnings of its statement, as leibrix_warnings gives them.
+int leibrix_stream_warnings(const leibrix_stream *stream, char **out);
 /// Ends the stream and wakes its reader. Any thread may call it.
 int leibrix_stream_cancel(leibrix_stream *stream);
 void leibrix_stream_free(leibrix_stream *stream);

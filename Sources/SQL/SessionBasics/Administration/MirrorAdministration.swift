@@ -34,8 +34,8 @@ package protocol MirrorAdministration: Sendable {
         _ source: [String], into schema: String?, except: [[String]], owner: String, options: [SpecOption],
         check: @escaping @Sendable () throws(LeibrixError) -> Void
     ) async throws(LeibrixError)
-    /// nil while the mirror follows its source, or is paused. `sinceNanos` is the same throughout one outage.
-    func outage(of table: TableDefinition) -> (sinceNanos: UInt64, cause: String?)?
+    /// Why the mirror does not follow its source; nil while it does, or is paused.
+    func outage(of table: TableDefinition) -> String?
     /// A catalog whose new tables are imported in this role's name.
     func followedCatalog(ownedBy role: String) -> String?
     func refresh(_ table: TableDefinition, check: @escaping @Sendable () throws(LeibrixError) -> Void)

@@ -14,25 +14,24 @@ package struct RightsCheck: Sendable {
     package init(atNanos: UInt64, patienceMS: Int64) { (self.atNanos, self.patienceMS) = (atNanos, patienceMS) }
 }
 
-/// Warns a session once in each outage: of each mirror that it reads while that has lost its source, and of rights that
-/// cannot be checked. A cause can quote values and addresses, so only administrators get it.
+/// Warns each statement of each mirror that it reads while that has lost its source, and a session once in each outage
+/// of rights that cannot be checked. A cause can quote values and addresses, so only administrators get it.
 package struct SourceWarnings {
-    /// The times that identify the outages which the session knows of.
-    private var mirrors: [TableID: UInt64] = [:]
+    /// Those that the client's current statement was warned of.
+    private var mirrors: Set<TableID> = []
+    /// The time that identifies the outage which the session knows of.
     private var rights: UInt64?
+
+    mutating func beginStatement() { if !mirrors.isEmpty { mirrors = [] } }
 
     package mutating func take(of table: TableDefinition, _ administration: any MirrorAdministration, showsCause: Bool)
         -> LeibrixError?
     {
-        guard let outage = administration.outage(of: table) else {
-            if !mirrors.isEmpty { mirrors[table.id] = nil }
-            return nil
-        }
-        guard mirrors.updateValue(outage.sinceNanos, forKey: table.id) != outage.sinceNanos else { return nil }
+        guard let cause = administration.outage(of: table), mirrors.insert(table.id).inserted else { return nil }
         let name = DatasetName(schema: table.schema, name: table.name)
         return LeibrixError(
             .notReady, "mirror \"\(name)\" may be stale: it does not follow its source",
-            detail: showsCause ? outage.cause : nil, hint: "leibrix.mirrors shows its state.", sqlState: "01000")
+            detail: showsCause ? cause : nil, hint: "leibrix.mirrors shows its state.", sqlState: "01000")
     }
 
     package mutating func take(of check: RightsCheck, showsCause: Bool) -> LeibrixError? {

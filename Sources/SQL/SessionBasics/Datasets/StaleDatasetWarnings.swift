@@ -13,7 +13,7 @@ package struct StaleDatasetWarnings {
 
     package mutating func note(overdue dataset: StaleDataset) { overdue[dataset.spec.name] = dataset }
 
-    package mutating func beginStatement() { if !known.isEmpty { known = [] } }
+    mutating func beginStatement() { if !known.isEmpty { known = [] } }
 
     /// The next statement takes a new snapshot.
     package mutating func forgetOverdue() { if !overdue.isEmpty { overdue = [:] } }

@@ -28,6 +28,12 @@ package final class StaleReads: @unchecked Sendable {
 
     package init() {}
 
+    /// For a client's statement, which is warned anew.
+    package func beginStatement() {
+        warnings.beginStatement()
+        sourceWarnings.beginStatement()
+    }
+
     package func noteWrite() { wroteAt = Staleness.now }
 
     /// After it has run. A statement on datasets, such as REFRESH, changes rows without a transaction on tables.

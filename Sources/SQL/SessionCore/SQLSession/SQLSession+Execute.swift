@@ -19,7 +19,7 @@ extension SQLSession {
         _ statement: PreparedStatement, parameters: [Value], replanning: Replanning?
     ) throws(LeibrixError) -> Step<SQLExecution> {
         let isOfClient: Bool = nesting.depth == 0 && staleReads.enclosingStatements == 0
-        if isOfClient { staleReads.warnings.beginStatement() }
+        if isOfClient { staleReads.beginStatement() }
         let counted: SessionUsage.Statement? = isOfClient ? usage.begin(statement.kind, application: application) : nil
         let first: Step<SQLExecution>
         do throws(LeibrixError) {

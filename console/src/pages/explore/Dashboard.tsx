@@ -7,7 +7,7 @@ import { boundsOfDays, findBounds } from "./bounds";
 import { Field } from "./fields";
 import { FilterBar } from "./FilterBar";
 import { loadModel, ModelOrigin } from "./model";
-import { Notices } from "./Notices";
+import { Notices, TileWarnings } from "./Notices";
 import { Model, Scope } from "./pageTypes";
 import { Pivot } from "./Pivot";
 import { resolveScope, timeField } from "./scope";
@@ -129,9 +129,11 @@ export function Dashboard({ state, show, origin, heading, actions, children }: P
         {children}
         {scope && view !== "Columns" && <Notices scope={scope} update={update} />}
         {!scope && !model.error && !error && <Note>{isEmbedded ? "Loading…" : "Looking at the columns…"}</Note>}
-        {scope && view === "Overview" && <Overview scope={scope} update={update} expanded={state.expanded} />}
-        {scope && view === "Pivot" && <Pivot scope={scope} update={update} />}
-        {scope && view === "Rows" && <Rows scope={scope} />}
+        <TileWarnings>
+          {scope && view === "Overview" && <Overview scope={scope} update={update} expanded={state.expanded} />}
+          {scope && view === "Pivot" && <Pivot scope={scope} update={update} />}
+          {scope && view === "Rows" && <Rows scope={scope} />}
+        </TileWarnings>
         {scope && view === "Columns" && (
           <Card title="Columns, over all rows">
             <ColumnProfiles relation={relation} />

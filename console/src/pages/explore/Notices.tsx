@@ -1,8 +1,11 @@
-// What a page leaves out, and what its comparison covers.
+// What a page leaves out, what its comparison covers, and what the server warns of.
+import { ReactNode, useCallback, useState } from "react";
+import { Warnings } from "../../components/basics";
 import { count } from "../../lib/format";
 import { Scope, TimeScope } from "./pageTypes";
 import { ExploreState } from "./state";
 import { beginsWithin, bucketLabel, periodLabel } from "./time";
+import { WarningsContext } from "./useTile";
 
 const rowsHave = (rows: number) => (rows === 1 ? "1 row has" : `${count(rows)} rows have`);
 
@@ -46,5 +49,21 @@ export function Notices({ scope, update }: { scope: Scope; update: (change: Part
         </p>
       )}
     </>
+  );
+}
+
+/** Shows the warnings of the tiles inside above them. Those that differ only in an age count as one. */
+export function TileWarnings({ children }: { children: ReactNode }) {
+  const [lists, setLists] = useState<string[][]>([]);
+  const warn = useCallback((messages: string[]) => {
+    setLists((all) => [...all, messages]);
+    return () => setLists((all) => all.filter((list) => list !== messages));
+  }, []);
+  const bySubject = new Map(lists.flat().map((message) => [message.split(": ")[0], message]));
+  return (
+    <WarningsContext.Provider value={warn}>
+      <Warnings clauses={[...bySubject.values()]} />
+      {children}
+    </WarningsContext.Provider>
   );
 }

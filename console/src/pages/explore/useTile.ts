@@ -1,3 +1,4 @@
+import { createContext, useContext, useEffect } from "react";
 import { query, Result } from "../../lib/api";
 import { relationTitle } from "../../lib/columns";
 import { useLoad } from "../../lib/hooks";
@@ -58,6 +59,9 @@ export async function pageQuery(source: Source, sql: string, signal: AbortSignal
   return (await Promise.all([sharedQuery(sql, signal), checkJoins(source, sql, signal)]))[0];
 }
 
+/** Tells the page of a shown result's warnings. Returns the function that withdraws them. */
+export const WarningsContext = createContext<(messages: string[]) => (() => void) | void>(() => {});
+
 const loading = new Set<Promise<unknown>>();
 
 /** When no tile that is loading now still is. */
@@ -84,6 +88,11 @@ export function useTile<T>(scope: Scope, keys: unknown[], load: (run: Run) => Pr
     },
     [key, scope.tick],
   );
+  const warn = useContext(WarningsContext);
+  useEffect(() => {
+    const warnings = loaded.data?.executed.flatMap(({ result }) => result.warnings ?? []) ?? [];
+    return warnings.length ? warn(warnings.map(({ message }) => message)) : undefined;
+  }, [loaded.data]);
   return { ...loaded, isLoading: loaded.isLoading && loaded.data?.key !== key };
 }
 

@@ -1,5 +1,5 @@
 import { memo } from "react";
-import { Empty, Note, Tabs, Timing } from "../../components/basics";
+import { Empty, Note, Tabs, Timing, Warnings } from "../../components/basics";
 import { Grid } from "../../components/Grid";
 import { Icon } from "../../components/Icon";
 import { Result } from "../../lib/api";
@@ -33,6 +33,7 @@ export const ResultView = memo(function ResultView(props: Props) {
         </span>
         {hasRows && <button onClick={() => downloadCSV(result)}><Icon name="download" />CSV</button>}
       </div>
+      <Warnings clauses={result.warnings?.map(({ message }) => message) ?? []} />
       <Content {...props} />
     </>
   );
