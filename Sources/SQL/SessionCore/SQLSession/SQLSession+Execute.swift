@@ -268,6 +268,8 @@ extension SQLSession {
 
     private func needsSnapshot(_ plan: EnginePlan) -> Bool {
         let usesSequences = plan.rewritten.references.contains { if case .sequence = $0 { true } else { false } }
+        // A table that is newer than the transaction's catalog was not recognized as one.
+        if tables?.keepsOlderCatalog == true, plan.description.datasetFacts?.readsOnlyDatasets != true { return true }
         return (plan.description.readsTables || usesSequences || pinsTails) && server.tables != nil
     }
 

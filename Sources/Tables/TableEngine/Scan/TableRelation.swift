@@ -111,7 +111,12 @@ final class TableRelation: AcceleratedRelation, IndexedRelation {
     /// The transaction's own idea of the table: one that was altered since is another store, which it must not see.
     private func snapshot(_ transaction: TableTransaction) throws(LeibrixError) -> RelationSnapshot {
         guard let seen = transaction.current.stores[store.id], let table = transaction.catalog.table(store.id) else {
-            throw LeibrixError(.undefinedRelation, "a table of the statement was dropped while it was planned")
+            guard transaction.keepsOlderCatalog else {
+                throw LeibrixError(.undefinedRelation, "a table of the statement was dropped while it was planned")
+            }
+            throw LeibrixError(
+                .serializationFailure, "a table of the statement is newer than the transaction's snapshot",
+                hint: "Run the transaction again.")
         }
         // Newer bounds make the engine plan again, which cannot help a transaction that keeps its catalog.
         let isStuck =

@@ -130,6 +130,12 @@ public final class TableTransaction: @unchecked Sendable {
         if isolation == .readCommitted, !isCurrent || !hasSnapshot { refresh() }
     }
 
+    /// Whether others have committed definitions since its snapshot, which it keeps.
+    package var keepsOlderCatalog: Bool {
+        isolation != .readCommitted
+            && engine.publishedVersion.load(ordering: .sequentiallyConsistent) != version.catalog.version
+    }
+
     /// For a BEGIN or SET TRANSACTION that comes after the transaction's first use. A new level starts at a new snapshot.
     package func change(to level: TransactionIsolation, allowingWrites: Bool) {
         if allowingWrites { isReadOnly = false }
