@@ -60,6 +60,9 @@ package struct ExecutionProfile: Hashable, Sendable {
         key += names.map { "\u{2}" + $0 }.joined()
     }
 
+    /// A statement that turns values into text may be refused under these settings, so it shares no plan.
+    package mutating func note(changedStyles names: [String]) { key += names.map { "\u{4}" + $0 }.joined() }
+
     package mutating func skipStoredSubqueries() {
         disabledRewrites.append(FastPaths.storedSubquery)
         key += "\u{2}" + FastPaths.storedSubquery

@@ -10,7 +10,8 @@ package enum CollationName {
     static let unverified: String = "?"
     /// Texts whose keys are equal are equal.
     static let nondeterministic: String = "="
-    /// In the place of a collation, before the name of a type that is held as text.
+    /// In the place of a collation, before the name of a type that is held as text. Twice before that of a composite
+    /// type with a field that has a collation of its own.
     static let lostType: String = "!"
     /// In a COLLATE clause: all inside has the default of the database's own tables.
     static let ofTables: String = "tables"

@@ -134,6 +134,12 @@ package struct DatabaseCollations: Sendable, Equatable {
                 edits.replace(token.start..<text.token(at: place + 1).end, "COLLATE \(clause) \(direction)")
                 isChanged = true
             }
+            if text.isNameConstant(at: place) {
+                let clause: String = sqlIdentifier(CollationName.clausePrefix + CollationName.bytes)
+                edits.insert(at: token.start, "(")
+                edits.insert(at: text.token(at: place + 2).end, " COLLATE \(clause))")
+                isChanged = true
+            }
             guard text.isWord(token, "collate") else { continue }
             let (first, isQualified): (Token, Bool) = (
                 text.token(at: place + 1), text.token(at: place + 2).kind == .dot
@@ -219,7 +225,8 @@ extension DatabaseCollations {
         }
         guard order == collation.order else {
             warnings.append(
-                "The collation \(title) orders some texts otherwise here. Install the source's version of its library.")
+                "The collation \(title) orders some texts otherwise here, so such a sort is refused. "
+                    + "Install the source's version of its library.")
             return CollationName.unverified + equality + collation.locale
         }
         verified.insert(collation.oid)

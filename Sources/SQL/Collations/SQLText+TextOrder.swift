@@ -26,6 +26,13 @@ extension SQLText {
         isSymbol(token, "~<~") ? "ASC" : isSymbol(token, "~>~") ? "DESC" : nil
     }
 
+    /// Whether `'…'::name` begins here, which has the order of bytes. That is of no matter to an equality.
+    func isNameConstant(at place: Int) -> Bool {
+        tokens[place].isString && token(at: place + 1).kind == .cast && isWord(token(at: place + 2), "name")
+            && !["=", "<>", "!="].contains(string(token(at: place - 1)))
+            && !["[", "::", "collate"].contains(string(token(at: place + 3)).lowercased())
+    }
+
     /// `plain` are the names that stand only for values without a collation.
     package func mayOrderText(plain: Set<String>) -> Bool {
         tokens.indices.contains { place in

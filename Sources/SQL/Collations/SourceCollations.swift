@@ -116,27 +116,34 @@ extension SourceCollations {
               UNION ALL SELECT own, CASE t.typtype WHEN 'd' THEN t.typbasetype ELSE t.typelem END,
                 is_array OR t.typtype <> 'd'
               FROM chain JOIN pg_type t ON t.oid = type WHERE \(wraps))
-            SELECT nspname, relname, attname, attcollation, t.oid, t.typname, is_array, t.typtype, attrelid, attnum
+            SELECT nspname, relname, attname, attcollation, t.oid, t.typname, is_array, t.typtype, attrelid, attnum,
+              t.typtype = 'c' AND EXISTS (
+                WITH RECURSIVE field(type, own) AS (
+                  SELECT atttypid, 0::oid
+                  UNION SELECT f.atttypid, f.attcollation FROM field JOIN chain i ON i.own = field.type
+                    JOIN pg_type p ON p.oid = i.type JOIN pg_attribute f ON f.attrelid = p.typrelid)
+                SELECT FROM field WHERE own NOT IN (0, 100))
             FROM pg_attribute JOIN pg_class c ON c.oid = attrelid JOIN pg_namespace n ON n.oid = relnamespace
             JOIN chain ON own = atttypid JOIN pg_type t ON t.oid = type AND NOT \(wraps)
             WHERE \(Self.ownRelations) AND attnum > 0 AND NOT attisdropped AND attcollation <> 100
               AND (attcollation <> 0 OR t.typcategory NOT IN ('B', 'D', 'E', 'N', 'T') OR is_array)
             ORDER BY 1, 2, 3
-            """, 10)
+            """, 11)
         for row in rows {
             let (oid, name, isArray): (UInt32, String, Bool) = (UInt32(row[4]) ?? 0, row[5], row[6] == "t")
             let stored: DataType = ImportedTypes.stored(oid: oid)
             if row[3] != "0" {
                 columns.append(Array(row[..<4]))
             } else if let lost = ImportedTypes.lostName(name, oid: oid, isArray: isArray, stored: stored) {
-                columns.append(Array(row[..<3]) + [CollationName.lostType + lost])
+                let mark = String(repeating: CollationName.lostType, count: row[10] == "t" ? 2 : 1)
+                columns.append(Array(row[..<3]) + [mark + lost])
                 let kept: DataType? = ImportedTypes.kept(
                     name: name, isBuiltIn: oid < 16384 || row[7] == "b", isArray: isArray)
                 if kept == nil { lostColumns.insert(row[2]) }
             } else if stored == .varchar {
                 columns.append(Array(row[..<3]) + [""])
             }
-            if numbers.count < columns.count { numbers.append(Array(row[8...])) }
+            if numbers.count < columns.count { numbers.append(Array(row[8...9])) }
         }
     }
 }

@@ -132,6 +132,7 @@ extension SQLText {
     /// Whether it has a COLLATE clause, perhaps inside a string such as a function's body, or orders by bytes.
     package var mayCollate: Bool {
         tokens.contains { isWord($0, "collate") || byteOrderDirection($0) != nil }
+            || tokens.indices.contains(where: isNameConstant)
             || !tokens.isEmpty && isWord(tokens[0], "create")
                 && tokens.contains { $0.isString && string($0).lowercased().contains("collate") }
     }

@@ -57,6 +57,7 @@ extension MirroredTable {
             state: MirrorState(filter: options.filter, settings: options.settings))
         for column in columns { table.append(column) }
         _ = try RowFilter(state.filter, columns: columns)
+        try RowFilter.requireComparableBytes(state.filter, columns: columns)
         origin.layout = layout
         table.mirror = origin
         table.addIndexes(of: source, engine)

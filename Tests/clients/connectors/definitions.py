@@ -61,9 +61,14 @@ with running:
                    "SELECT ip, mail FROM hosts WHERE ip > '9.0.0.1' ORDER BY 1",
                    "SELECT count(*) FROM hosts WHERE ip = '10.0.0.2' AND mail = 'a'")
         same(*reports)
-        source.execute("CREATE TABLE logins (mail citext PRIMARY KEY); INSERT INTO logins VALUES ('Ann@x')")
+        source.execute("CREATE TABLE logins (mail citext PRIMARY KEY, others citext[], name text, code char(3))")
+        source.execute("INSERT INTO logins VALUES ('Ann@x', '{Bo@x}')")
+        for condition in "mail = 'ann@X'", "name < 'M'", "code = 'a '":
+            server.refuses(f"CREATE MIRROR logins FROM shop.logins WHERE {condition}", "by its bytes")
+        server.run("CREATE MIRROR annes FROM shop.logins WHERE lower(mail) = 'ann@x' OR name = 'Ann' OR code = 'a'")
+        server.run("DROP MIRROR annes")
         server.run("CREATE MIRROR logins FROM shop.logins")
-        same("SELECT count(*) FROM logins WHERE mail = 'ann@X'")
+        same("SELECT count(*) FROM logins WHERE mail = 'ann@X' AND others @> '{bo@X}'")
         equal(left_out("public.visits"), [("area", "its type circle is mirrored as text")])
         source.execute("CREATE TABLE texts (id int PRIMARY KEY, s text, ip text, n text)")
         server.run(f"""CREATE SINK texts AS SELECT id, s, ip, n FROM visits WHERE s <> 'none'
@@ -150,6 +155,7 @@ with running:
             CREATE MATERIALIZED VIEW stored AS SELECT count(*) FROM jobs;
             CREATE VIEW names AS SELECT group_concat(state::text) FROM jobs; CREATE VIEW outer_names AS TABLE names;
             CREATE VIEW secret AS TABLE hidden; CREATE VIEW catalog AS SELECT relname FROM pg_class;
+            CREATE VIEW shares AS SELECT fee / 3 AS share FROM jobs;
             RESET search_path""")
         server.run("""CREATE USER ana PASSWORD 'p';\nCREATE SCHEMA copy;\nGRANT USAGE ON SCHEMA copy TO ana;
             ALTER DEFAULT PRIVILEGES IN SCHEMA copy GRANT SELECT ON TABLES TO ana""")
@@ -158,7 +164,8 @@ with running:
         skipped = {"app.catalog": "it reads the source's system table pg_class",
                    "app.names": "it uses the source's function app.group_concat",
                    "app.outer_names": "it reads app.names, which is not mirrored",
-                   "app.secret": "it reads app.hidden, which is not mirrored"}
+                   "app.secret": "it reads app.hidden, which is not mirrored",
+                   "app.shares": "it divides money, which is numeric here"}
         equal({row[0][5:]: row[3] for row in report if row[2] != "CREATED"}, skipped)
         caveat = "it shows the current rows, where the source's materialized view shows those of its last REFRESH"
         equal(dict(server.rows("SELECT source, reason FROM leibrix.unmirrored")),

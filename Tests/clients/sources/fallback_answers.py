@@ -150,6 +150,7 @@ POSTGRES = f"""CREATE TABLE t ({definition(1)});
     INSERT INTO t VALUES {insertions(lambda value: "NULL" if value is None else f"'{value}'")};
     CREATE TABLE scanned AS SELECT *, ('10.0.0.' || id % 3)::inet AS address, 'a'::char(3) AS padded FROM t"""
 MYSQL = f"""SET sql_mode = ''; CREATE TABLE t ({definition(2)}); INSERT INTO t VALUES {insertions(mysql_literal)};
+    CREATE TABLE olap AS SELECT * FROM t; ALTER TABLE olap DROP b;
     UPDATE t SET d = '0000-00-00', ts = '0000-00-00' WHERE id = 7; CREATE TABLE scanned AS SELECT * FROM t;
     ALTER TABLE scanned ADD y year, ADD choice enum('b', '1', 'a'); ALTER TABLE t DROP b;
     UPDATE scanned SET y = 1950 + id * 5, choice = id % 3 + 1"""
@@ -210,6 +211,21 @@ def compare(name, options, table):
         check(f"{name} WHERE {where}", partial(loads_alike, f"{name}_whole", source, where))
 
 
+def composites():
+    """a field with a collation of its own is not ordered by another"""
+    with psycopg.connect(database.info.dsn, dbname="names", autocommit=True) as names:
+        names.execute("""CREATE TYPE code AS (word text COLLATE "C"); CREATE TYPE tag AS (n int, inner_code code);
+            CREATE TYPE label AS (word text);
+            CREATE TABLE tags AS SELECT ROW(1, ROW(name))::tag AS t, ROW(name)::label AS l FROM shops""")
+    options = of_postgres.replace("/postgres'", "/names'")
+    memory.execute(f"CREATE CATALOG names WITH ({options})")
+    memory.execute("IMPORT DATASETS FROM names WITH (keep_collations = true)")
+    memory.execute("REFRESH DATASET tags")
+    refused(memory, "SELECT min(((t).inner_code).word) FROM tags", "collation")
+    both = 'SELECT min(((t).inner_code).word COLLATE "C"), min((l).word) FROM tags'
+    equal(rows(memory, both), [("Zeta", "bodega")])
+
+
 def collated():
     """a source answers for a collated dataset unless the statement needs the collation"""
     database.execute(f"CREATE DATABASE names {LOCALES['glibc']}")
@@ -248,11 +264,14 @@ with (
         "pg": lambda: (f"({of_postgres})", "t"),
         "pg_scanned": lambda: (f"({of_postgres})", "scanned"),
         "my": lambda: (f"({of_mysql})", "t"),
+        # MariaDB stands in for StarRocks, which has no zero dates.
+        "starrocks": lambda: (f"({of_mysql.replace(repr('mysql'), repr('starrocks'))})", "olap"),
         "my_scanned": lambda: (f"({of_mysql})", "scanned"),
     }
     for name, make in SOURCES.items():
         if name in chosen or not chosen:
             compare(name, *make())
     checked(collated)
+    checked(composites)
 
 done()

@@ -23,6 +23,13 @@ SCHEMA = [
         BEGIN FOR r IN SELECT code FROM firms LOOP
             c := r.code; w := r.code; n := n + (r.code < 'a')::int + 20 * (c < 'a')::int + 400 * (w < 'b')::int;
         END LOOP; RETURN n; END $$""",
+    """CREATE FUNCTION early_titles() RETURNS int LANGUAGE plpgsql AS $$
+        DECLARE r record; n int := 0; c CURSOR FOR SELECT title || '' AS title FROM firms WHERE id = 3;
+        BEGIN FOR r IN SELECT title || '' AS title, code || '' AS code FROM firms LOOP
+            n := n + (r.title < 'b')::int + 20 * (r.code < 'a')::int;
+        END LOOP;
+        OPEN c; FETCH c INTO r; CLOSE c; n := n + 400 * (r.title < 'f')::int;
+        SELECT code || '' AS code INTO r FROM firms WHERE id = 2; RETURN n + 800 * (r.code < 'a')::int; END $$""",
     "CREATE TABLE copied AS SELECT id, name, code, title || '' AS title, name COLLATE \"C\" AS plain FROM firms",
     "CREATE EXTENSION IF NOT EXISTS citext", "CREATE TABLE labels (label name)",
     "INSERT INTO labels SELECT name FROM firms",
@@ -46,6 +53,7 @@ QUERIES = [sql.format(key) for key in ("name", "code", "title", 'title COLLATE "
     "SELECT min(name), min(code), min(title), min(plain) FROM copied", "SELECT label::text FROM labels ORDER BY label",
     "SELECT id FROM firms ORDER BY name USING ~<~", "SELECT id FROM firms ORDER BY title USING ~>~ NULLS LAST",
     'SELECT id FROM firms ORDER BY code COLLATE "en_US"',
+    "SELECT early_titles()", "SELECT id FROM firms WHERE name < 'a'::name ORDER BY id",
     "SELECT id FROM firms ORDER BY (name::citext, id)", "SELECT id FROM firms ORDER BY (to_jsonb(name), id)",
     """SELECT w FROM unnest(ARRAY['12 A', '1-2A', '1/2A', '12-A', '1.1a', '11a', '1한', '1_한']) w
         ORDER BY w COLLATE "en_US.utf8" """,

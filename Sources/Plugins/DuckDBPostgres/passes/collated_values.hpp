@@ -158,6 +158,10 @@ inline vector<Collation> ColumnCollations(ClientContext &context, const Collatio
 		}
 		auto own = catalog.Of(scan.schema, scan.name, scan.entry->relation.columns->names[column.GetPrimaryIndex()]);
 		auto &type = types[column.GetPrimaryIndex()];
+		// The collations of a composite's fields are not known here.
+		if (own.name.rfind("!!", 0) == 0) {
+			own.name = TypeVisitor::Contains(type, LogicalTypeId::STRUCT) ? "?C" : own.name.substr(1);
+		}
 		if (!own.IsLostType() || IsTextArray(type) || (type.id() == LogicalTypeId::VARCHAR && !type.HasAlias())) {
 			columns.back().Merge(own);
 		}
@@ -189,9 +193,9 @@ inline bool NeedsKeys(const Collation &collation, KeyUse use, KeyLimits limits) 
 		     "a row policy depends on a collation that does not order text as the source's does\n"
 		     "The log event collation.differs has the cure.");
 	}
-	if (collation.IsUnverified() && collation.Locale() == Collation::BY_BYTES) {
+	if (collation.IsUnverified()) {
 		Fail("LBX-0002", "0A000",
-		     "text cannot be compared by the source's collation, which this server lacks\n"
+		     "text cannot be compared by the source's collation, which this server cannot reproduce\n"
 		     "The log event collation.differs has the cure. COLLATE \"C\" orders text by its bytes.");
 	}
 	if (collation.Locale() == Collation::BY_BYTES || collation.Locale() == UNICODE_BYTES) {

@@ -12,7 +12,7 @@
 namespace lbx {
 
 // A name such as "libc:en_US.UTF-8" may follow the marks ? and =. In its place, "!ltree" is a type that is held as
-// text.
+// text, and "!!address" a composite type with a field that has a collation of its own.
 struct Collation {
 	// TABLE is the order of bytes of a relation that has no collations. It yields to a column that names one.
 	// INNER_CLAUSE is a clause in a subquery or a view, which yields to one in the query around it.

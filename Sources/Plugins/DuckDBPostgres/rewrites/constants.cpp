@@ -303,6 +303,9 @@ void ShapeCast(Tree &expression, lbx_day_order order) {
 		return Replace(expression, "lbx_jsonpath", make_uniq<CastExpression>(TEXT, std::move(cast.child)));
 	}
 	if (auto named = NamedType(cast.cast_type); named && named->GetTypeName() == OID_TYPE) {
+		if (auto text = ConstantText(*cast.child); text && text->find('-') != string::npos) {
+			cast.child = make_uniq<CastExpression>(INT4, std::move(cast.child));
+		}
 		return WrapOperand(cast, "lbx_before_oid");
 	}
 	if (ShapeDigits(expression) || ShapeBits(expression) || ShapeIntervalFields(expression) || ShapePrecision(expression)) {
@@ -410,7 +413,7 @@ static Bound BindBeforeBit(FunctionBindExpressionInput &input) {
 // An oid has 32 bits and no sign. An integer keeps its bits, and a bigint must fit.
 static Bound BindBeforeOid(FunctionBindExpressionInput &input) {
 	auto value = std::move(input.children[0]);
-	if (!IsPlainInteger(*value)) {
+	if (!IsPlainInteger(*value) && value->return_type != TEXT) {
 		return value;
 	}
 	auto id = value->return_type.id();

@@ -6,6 +6,9 @@ extension EngineWriter {
         guard !isDeclined else { return "" }
         let value = value.trimmed(by: text.notes.meanings)
         let phrase = constant(value) ?? operand(value) ?? predicate(value) ?? container(value)
+        if value.takesCastAround, case .cast(let type)? = text.notes.meanings[value.position] {
+            return "CAST(\(at: value.position)\(phrase) AS \(sql: type))"
+        }
         return "\(at: value.position)\(phrase)"
     }
 
@@ -99,6 +102,11 @@ extension EngineWriter {
             let isSlice: Bool = places.contains(where: \.isSlice)
             let subscripts: [Phrase] = places.map {
                 "[\(expressions($0.lower))\(":", if: isSlice)\(expressions($0.upper))]"
+            }
+            // The engine takes all slices in a row for those of one array, also across brackets.
+            let isOfSlice: Bool = if case .element = array.kind { true } else { false }
+            if isSlice, places.count > 1 || isOfSlice {
+                return "(lbx_of_dimensions(\(expression(array)), \(places.count)))\(subscripts, between: "")"
             }
             return "(\(expression(array)))\(subscripts, between: "")"
         case .cases(let subject, let branches, let otherwise):

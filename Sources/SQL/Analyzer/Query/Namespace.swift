@@ -11,6 +11,8 @@ package struct Namespace: Sendable {
     private let catalog: TableCatalog
     private let searchPath: [String]
     private let others: Lookup
+    /// The session's settings, in lower case, that write values otherwise than by default.
+    package var changedStyles: [String] = []
 
     package init(_ catalog: TableCatalog, searchPath: [String], others: @escaping Lookup) {
         self.catalog = catalog

@@ -12,6 +12,9 @@ extension QueryAnalyzer {
     mutating func ignoreBlanks(
         _ operands: [ExpressionSyntax], _ values: [Typed], at position: Int, hasArray: Bool = false
     ) {
+        if values.dropFirst().contains(where: { mixesCitext(values[0].type, $0.type) }) {
+            compareCitextAsText(values, at: operands.map(\.castPosition), hasArray: hasArray)
+        }
         func isChar(_ value: Typed) -> Bool { value.type?.oid == PostgresOID.bpchar }
         guard position >= 0,
             let char = isChar(values[0]) || values.dropFirst().allSatisfy(isChar) ? values.first(where: isChar) : nil

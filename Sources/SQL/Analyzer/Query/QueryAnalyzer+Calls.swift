@@ -11,9 +11,17 @@ extension QueryAnalyzer {
                 if types.contains(PostgresOID.bpchar), !types.contains(PostgresOID.text) {
                     trimBlanks(of: [own, other])
                 }
+                let positions: [Int] = [own, other].map { $0.reference ?? $0.computed ?? $0.parameter ?? -1 }
+                compareCitextAsText([own, other], at: positions)
                 _ = operation(name, [own, other])
             }
             return Typed(oid: PostgresOID.bool)
+        }
+        if name == "||", operands.contains(where: { $0.type.map { "SX".contains(rules.category($0.oid)) } == true }),
+            operands.allSatisfy({ $0.type.map { rules.category($0.oid) != "A" && $0.oid != PostgresOID.bytea } ?? true }
+            )
+        {
+            refuseStyledText(of: operands)
         }
         let found = overload(name, operands)
         return Typed(oid: isComparison ? PostgresOID.bool : found?.actual.result)
@@ -45,6 +53,7 @@ extension QueryAnalyzer {
         }
         let name = names.last ?? ""
         pad(argumentsOf: name, values, clauses, at: position)
+        if ["concat", "concat_ws", "format", "array_to_string"].contains(name) { refuseStyledText(of: values) }
         if name == "set_config" || name == "current_setting" { notePlaced(values) }
         let candidates = clauses?.isVariadic == true ? [] : signatures(names).compactMap { $0.taking(values.count, named: clauses?.names ?? []) }
         guard let types = Self.types(values), let found = rules.choose(candidates, types).overload else {

@@ -96,6 +96,7 @@ extension QueryAnalyzer {
         } else {
             value = expression(operand, scope)
             coerce(value, to: type?.oid)
+            check(cast: operand, value, to: syntax, type)
             if value.parameter != nil { notePlaced([value]) }
             if type == SQLType(PostgresOID.bpchar), value.type?.oid == PostgresOID.bpchar { type = value.type }
         }

@@ -47,6 +47,7 @@ extension QueryAnalyzer {
             refuse(
                 "NATURAL JOIN cannot tell the columns \"\(name)\" and \"\(other)\" apart", hint: "Write USING or ON.")
         }
+        if mixesCitext(left.type, right.type) { refuseMixedCitext() }
         if Set([left.type?.oid, right.type?.oid]) == [PostgresOID.bpchar, PostgresOID.varchar] {
             refuse(
                 "column \"\(left.name ?? "")\" of USING or NATURAL JOIN is a char(n) on one side and a varchar on the other",

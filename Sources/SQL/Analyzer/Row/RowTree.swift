@@ -77,8 +77,10 @@ struct RowTree {
             guard case .cast(let name)? = meanings[syntax.position] else { return Expression(constant) }
             return Self.type(TypeSyntax(names: [name])).map { Expression(.cast(Expression(constant), $0, isTry: false)) }
         }
-        // No instruction trims a value that meets a char(n).
-        if case .cast(QueryAnalyzer.trimmingType)? = meanings[syntax.position] { return nil }
+        // No instruction trims a value that meets a char(n), or compares a citext by its case.
+        if case .cast(let type)? = meanings[syntax.position], type.hasPrefix("lbx_") || type.hasPrefix("text") {
+            return nil
+        }
         let kind = syntax.trimmed(by: meanings).kind
         return (operand(kind) ?? predicate(kind) ?? computation(kind)).map { Expression($0) }
     }

@@ -55,6 +55,7 @@ extension PostgresType {
 /// Numbers of pg_type that the analyzer names.
 package enum PostgresOID {
     static let bool: UInt32 = 16
+    static let bytea: UInt32 = 17
     package static let name: UInt32 = 19
     static let int8: UInt32 = 20
     static let int2: UInt32 = 21

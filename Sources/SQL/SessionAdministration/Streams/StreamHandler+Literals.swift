@@ -12,6 +12,8 @@ extension StreamHandler {
         var text: SQLText = parsed.text
         for case (let offset, .cast(let name)) in analysis.meanings {
             let position: Int = range.lowerBound + offset
+            // A citext beside a text.
+            if name == "text", analysis.required.contains(offset) { text.notes.meanings[position] = .cast(name) }
             let place: Int = text.firstToken(from: position)
             guard text.token(at: place).isString, let category = PostgresType[name]?.category else { continue }
             // The binder has a rule of its own for what is subtracted from a time.

@@ -35,6 +35,8 @@ package final class Cursor {
     private var rowCount = 0
     /// 0 before the first row, `rowCount + 1` after the last: PostgreSQL's position.
     private var position = 0
+    /// The `current_user` that its rows are computed for, if they may depend on that.
+    package var computedFor: String?
 
     package init(
         name: String, text: String, createdMicros: Int64, columns: [ResultColumn], isHold: Bool, isScroll: Bool?, execution: SQLExecution
@@ -174,5 +176,21 @@ package struct CursorOrigin {
         plan: EnginePlan, parameters: [Value], user: UserRecord, isScroll: Bool?, view: TableTransaction.KeptView?
     ) {
         (self.plan, self.parameters, self.user, self.isScroll, self.view) = (plan, parameters, user, isScroll, view)
+    }
+}
+
+extension Cursor {
+    /// Whether a query may read `current_user`, also inside a view or function.
+    package static func readsUser(_ plan: EnginePlan, _ catalog: TableCatalog) -> Bool {
+        plan.rewritten.references.contains(.currentUser)
+            || catalog.reaches(["current_user", "current_role"], from: plan.parsed.sql)
+    }
+
+    /// PostgreSQL would compute the remaining rows for the new user.
+    package func requireUser(_ user: String) throws(LeibrixError) {
+        guard let computedFor, computedFor != user, !isCommitted else { return }
+        throw LeibrixError(
+            .notSupported, "cursor \"\(name)\" may depend on current_user, which is no longer \"\(computedFor)\"",
+            hint: "Fetch its rows before the role changes, or declare it afterwards.")
     }
 }

@@ -130,3 +130,16 @@ extension SettingDefinition {
         .init("ssl", .fixed, "off", "Server", "Whether TLS is offered."),
     ]
 }
+
+extension SettingDefinition {
+    /// Those by which PostgreSQL would write values otherwise than it does by default.
+    package static func changedStyles(_ value: (String) -> String?) -> [String] {
+        let usual: [(name: String, holds: Bool?)] = [
+            ("datestyle", value("datestyle")?.hasPrefix("ISO")),
+            ("intervalstyle", value("intervalstyle").map { $0 == "postgres" }),
+            ("extra_float_digits", value("extra_float_digits").flatMap { Int($0) }.map { $0 > 0 }),
+            ("bytea_output", value("bytea_output").map { $0 == "hex" }),
+        ]
+        return usual.filter { $0.holds == false }.map(\.name)
+    }
+}

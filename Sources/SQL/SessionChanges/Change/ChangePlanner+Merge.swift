@@ -46,9 +46,16 @@ extension ChangePlanner {
             let later = merge.clauses[(place + 1)...]
             return later.contains { $0.match == own.match && $0.action != .nothing } ? own.condition : nil
         }
-        let text: SQLText = parsed.text
+        let (text, catalog): (SQLText, TableCatalog) = (parsed.text, context.tableCatalog)
+        let effects: Set<String> = Self.volatile.union(["insert", "update", "delete", "merge", "execute", "setval"])
+        func isVolatile(_ name: String) -> Bool {
+            Self.volatile.contains(name)
+                || catalog.functions.contains {
+                    $0.name == name && $0.volatility == "VOLATILE" && catalog.reaches(effects, from: $0.body)
+                }
+        }
         for token in ([merge.condition] + repeated).flatMap({ text.tokens(in: $0) }) {
-            guard let name = text.name(token), Self.volatile.contains(name),
+            guard let name = text.name(token), isVolatile(name),
                 text.token(at: text.firstToken(from: token.start) + 1).kind == .leftParen
             else { continue }
             throw LeibrixError(

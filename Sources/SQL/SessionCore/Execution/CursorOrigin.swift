@@ -52,6 +52,7 @@ extension Cursor {
         let replacement = Cursor(
             name: name, text: text, createdMicros: createdMicros, columns: columns, isHold: isHold,
             isScroll: origin.isScroll, execution: restarted)
+        replacement.computedFor = reader.name
         if origin.isScroll == true {
             try await replacement.takeAll(bytesMax: session.server.configuration.heldRowsBytesMax)
         }

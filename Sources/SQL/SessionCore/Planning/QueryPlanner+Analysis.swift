@@ -67,6 +67,8 @@ extension QueryPlanner {
         return context.server.statements.analysis(key, at: versions) {
             guard !mayBeDuckDB(parsed.text), let syntax = StatementSyntax(sql) else { return nil }
             let given = types.enumerated().compactMap { place, type in type.map { (place + 1, SQLType($0)) } }
+            var namespace: Namespace = namespace
+            namespace.changedStyles = context.settings.changedStyles
             return QueryAnalyzer.analyze(syntax, in: namespace, parameters: Dictionary(uniqueKeysWithValues: given))
         }
     }

@@ -2,7 +2,7 @@ package import Base
 internal import Catalog
 internal import Collations
 package import Columnar
-internal import SQLSyntax
+package import SQLSyntax
 
 extension QueryPlanner {
     /// A stream orders text by its bytes, so it must not run a query whose SELECT would order it by a collation.
@@ -63,7 +63,7 @@ extension StatementContext {
 
     /// The statement with the engine's names in its COLLATE clauses; nil if that changes nothing. Where all text has the
     /// order of its bytes, COLLATE "C" stays unless case matters, since it has no other effect.
-    func withEngineCollations(_ text: SQLText) -> String? {
+    package func withEngineCollations(_ text: SQLText) -> String? {
         guard text.mayCollate, let sql = (server.collations.current ?? DatabaseCollations()).rewritten(text) else {
             return nil
         }

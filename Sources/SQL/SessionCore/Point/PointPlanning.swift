@@ -18,7 +18,8 @@ package struct PointPlanning: StatementWork {
 
     /// A query whose parameters and columns the analyzer can tell, planned without the engine; nil for any other.
     func analyzedPoint(_ parsed: ParsedQuery, _ text: StatementText, _ types: [DataType?]) -> PreparedStatement? {
-        guard let analysis = context.planner.analysis(parsed, nil, types), let analyzed = analysis.columns,
+        guard let analysis = context.planner.analysis(parsed, nil, types), analysis.refusal == nil,
+            let analyzed = analysis.columns,
             let parameterTypes = analysis.heldTypes(given: types, in: parsed.text),
             let plan = pointSelect(parsed.sql, parsed.text, analysis, parameterTypes), plan.outputs.count == analyzed.count,
             zip(plan.outputs, analyzed).allSatisfy({ $0.hasType(of: $1) })

@@ -1,4 +1,5 @@
 package import Base
+internal import Catalog
 internal import Columnar
 internal import Platform
 package import SQLSyntax
@@ -14,6 +15,9 @@ extension SQLSession {
             name: name.name, text: plan.parsed.sql, createdMicros: server.clock.wallMicros(), columns: plan.columns, isHold: isHold,
             isScroll: isScroll, execution: execution)
         if transaction.isBlock { cursor.origin = CursorOrigin(plan, parameters, isScroll: isScroll, in: self) }
+        if transaction.isBlock, cursor.origin != nil || Cursor.readsUser(plan, tableCatalog) {
+            cursor.computedFor = user.name
+        }
         if isScroll == true {
             try await reading(from: execution) { () async throws(LeibrixError) in
                 try await cursor.takeAll(bytesMax: server.configuration.heldRowsBytesMax)
@@ -90,6 +94,7 @@ extension SQLSession {
 
     private func fetch(_ cursor: Cursor, _ direction: CursorDirection) async throws(LeibrixError) -> [Batch] {
         let cursor = try await cursor.followingRole(of: self)
+        try cursor.requireUser(user.name)
         return try await reading(from: cursor.execution) { () async throws(LeibrixError) in
             try await cursor.fetch(direction, bytesMax: server.configuration.heldRowsBytesMax)
         }

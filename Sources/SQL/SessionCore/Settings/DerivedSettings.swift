@@ -38,9 +38,10 @@ package final class DerivedSettings: Sendable {
         profile.setMode(accelerates: settings.isOn("acceleration"), isReference: settings.isOn("reference_mode"))
         profile.disable(rewrites: (settings.value("disabled_rewrites") ?? "").split(separator: ", ").map(String.init))
         profile.maxStalenessMS = settings.integer("max_staleness")
+        profile.note(changedStyles: settings.changedStyles)
         (self.profile, policySlots) = (profile, PolicySlots(profile))
         searchSchemas = (temporary.map { [$0] } ?? []) + settings.schemas(user: user, tableSchemas)
-        basis = PlanBasis(version: version, names: searchSchemas + [access.profile.key])
+        basis = PlanBasis(version: version, names: searchSchemas + [access.profile.key] + settings.changedStyles)
         application = settings.value("application_name") ?? ""
         statementTimeoutMS = settings.integer("statement_timeout")
         idleTimeoutMS = settings.integer("idle_session_timeout")

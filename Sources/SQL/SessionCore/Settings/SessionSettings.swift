@@ -304,6 +304,8 @@ extension SessionSettings {
         return wanted.filter { known.contains($0) }
     }
 
+    var changedStyles: [String] { SettingDefinition.changedStyles(value) }
+
     /// What an executor must have applied. Unqualified names are looked up in search_path, then in pg_catalog.
     func profile(catalog: String?, user: String, tableSchemas: [String], temporary: String? = nil) -> ExecutionProfile {
         let zone = value("timezone") ?? "UTC"

@@ -38,6 +38,7 @@ extension AccessHandler {
 
     /// The condition as it is stored, once the engine has planned it.
     private func checked(_ written: String, on spec: DatasetSpec) async throws(LeibrixError) -> TablePolicy.Condition {
+        try PolicyBinder(context).requireWrittenCasts(in: written, on: spec.qualifiedName)
         let found = try await PolicyBinder(context).bind(written, on: spec.qualifiedName.name)
         let bound = TablePolicy.Condition(onDataset: found.condition, dependencies: found.dependencies)
         let condition = PolicyText(bound, on: spec.qualifiedName, context.tableCatalog)

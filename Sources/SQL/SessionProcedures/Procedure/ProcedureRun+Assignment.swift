@@ -71,16 +71,33 @@ extension ProcedureRun {
         try await put(values, fields, in: targets)
     }
 
-    /// A record's fields get the collations of the tables' columns that they are.
-    func put(_ row: [Value]?, of answer: ProcedureAnswer, in targets: [ProcedureTarget]) async throws(LeibrixError) {
+    /// A record's fields get the `collations`.
+    func put(_ row: [Value]?, of answer: ProcedureAnswer, collations: [String?], in targets: [ProcedureTarget])
+        async throws(LeibrixError)
+    {
         try await put(row, answer.fields, in: targets)
-        guard session.server.collations.mayBeInColumns, targets.count == 1,
-            case (let place, nil) = try found(targets[0]), case .record = variables[place].shape
-        else { return }
-        for (field, column) in answer.columns.enumerated() {
-            variables[place].fields[field].collation = collation(
-                ofTable: column.tableOID, attribute: column.attributeNumber)
+        guard !collations.isEmpty, case (let place, nil) = try found(targets[0]) else { return }
+        for (field, name) in collations.enumerated() { variables[place].fields[field].collation = name }
+    }
+
+    /// Those of an answer's columns, if the target is a record. `query` is the answered statement, or a DECLARE.
+    func collations(of answer: ProcedureAnswer, query: String, for targets: [ProcedureTarget])
+        async throws(LeibrixError) -> [String?]
+    {
+        guard targets.count == 1, case (let place, nil) = try found(targets[0]), case .record = variables[place].shape,
+            case let context = session.context, let written = try? context.server.parsed.parse(query),
+            context.mayCollate(written)
+        else { return [] }
+        if case .cursor(.declare(_, _, _, _, let range)) = written.statement {
+            return try await collations(of: answer, query: written.text.string(range), for: targets)
         }
+        let parsed: ParsedQuery = try context.server.parsed.parse(context.withEngineCollations(written.text) ?? query)
+        // A change, and a query that locks rows, has no plan of this kind. Its tables' columns are known all the same.
+        guard case .query = parsed.statement,
+            let plan = try? await context.planner.enginePlan(parsed, [], tag: "SELECT")
+        else { return answer.columns.map { collation(ofTable: $0.tableOID, attribute: $0.attributeNumber) } }
+        let names: [String?] = try await context.planner.collations(of: plan, [])
+        return names.prefix(answer.columns.count).map { $0?.isEmpty == false ? $0 : nil }
     }
 
     /// `attribute` counts a table's columns from 1, as clients are told.

@@ -34,7 +34,11 @@ extension ProcedureRun {
         let number = if let count { String(try await number(count)) } else { "" }
         let answer = try await session.answer(to: "\(targets == nil ? "MOVE" : "FETCH") \(direction) \(number) FROM \(try portal(name))")
         try await take(answer, nil)
-        if let targets { try await put(answer.rows.first, of: answer, in: targets) }
+        if let targets {
+            let query: String = session.cursors[try variable(name).fields[0].value.asText ?? ""]?.text ?? ""
+            let collations: [String?] = try await collations(of: answer, query: query, for: targets)
+            try await put(answer.rows.first, of: answer, collations: collations, in: targets)
+        }
         return answer.count > 0
     }
 

@@ -154,10 +154,12 @@ extension ProcedureRun {
     // MARK: Statements
 
     func perform(_ range: Range<Int>, _ into: ProcedureStep.Into?) async throws(LeibrixError) {
-        let answer = try await session.answer(to: try filled(range, without: into?.range))
+        let query: String = try filled(range, without: into?.range)
+        let answer = try await session.answer(to: query)
         if answer.command == "CALL", let row = answer.rows.first { return try await takeResults(row, answer.fields, of: range) }
         if into != nil, answer.command != "SELECT", answer.rows.count > 1 { throw Self.notOneRow(answer) }
-        try await take(answer, into, setsFound: ["SELECT", "INSERT", "UPDATE", "DELETE", "MERGE"].contains(answer.command))
+        let setsFound: Bool = ["SELECT", "INSERT", "UPDATE", "DELETE", "MERGE"].contains(answer.command)
+        try await take(answer, into, query: query, setsFound: setsFound)
     }
 
     /// What a procedure gives back goes to the variables that stand in the places of its OUT and INOUT parameters.
@@ -183,12 +185,15 @@ extension ProcedureRun {
     }
 
     /// What a statement leaves: FOUND, ROW_COUNT and the variables behind INTO.
-    func take(_ answer: ProcedureAnswer, _ into: ProcedureStep.Into?, setsFound: Bool = true) async throws(LeibrixError) {
+    func take(_ answer: ProcedureAnswer, _ into: ProcedureStep.Into?, query: String = "", setsFound: Bool = true)
+        async throws(LeibrixError)
+    {
         rowCount = answer.count
         if setsFound { setFound(answer.count > 0) }
         guard let into else { return }
         if into.isStrict, answer.rows.count != 1 { throw Self.notOneRow(answer) }
-        try await put(answer.rows.first, of: answer, in: into.targets)
+        let collations: [String?] = try await collations(of: answer, query: query, for: into.targets)
+        try await put(answer.rows.first, of: answer, collations: collations, in: into.targets)
     }
 
     private static func notOneRow(_ answer: ProcedureAnswer) -> LeibrixError {

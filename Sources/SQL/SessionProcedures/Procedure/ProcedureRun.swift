@@ -120,7 +120,9 @@ package final class ProcedureRun: @unchecked Sendable {
         case .perform(let range):
             let hasNoList = text.tokens(in: range).first.map { text.isWord($0, "from") } ?? false
             try await take(try await session.answer(to: (hasNoList ? "SELECT 1 " : "SELECT ") + filled(range)), nil)
-        case .execute(let rows, let into): try await take(try await session.answer(to: sql(rows)), into, setsFound: false)
+        case .execute(let rows, let into):
+            let query: String = try await sql(rows)
+            try await take(try await session.answer(to: query), into, query: query, setsFound: false)
         case .assign(let target, let range): try await assign(target, try expression(range))
         case .diagnostics(let items, let isStacked): try diagnose(items, isStacked: isStacked)
         case .open(let name, let rows, let isScroll): try await open(name, try await sql(rows), isScroll: isScroll)
@@ -186,14 +188,16 @@ package final class ProcedureRun: @unchecked Sendable {
                 return true
             }
         case .rows(let targets, let source):
-            let answer = try await session.answer(to: sql(source))
+            let query: String = try await sql(source)
+            let answer = try await session.answer(to: query)
             // A loop's record needs no declaration.
             if targets.count == 1, variables.find(targets[0].names) == nil { variables.declare(targets[0].names[0], ProcedureVariable(shape: .record, fields: [])) }
-            if answer.rows.isEmpty { try await put(nil, of: answer, in: targets) }
+            let collations: [String?] = try await collations(of: answer, query: query, for: targets)
+            if answer.rows.isEmpty { try await put(nil, of: answer, collations: collations, in: targets) }
             var rows = answer.rows[...]
             return try await turns(label, body) { () async throws(LeibrixError) in
                 guard let row = rows.popFirst() else { return false }
-                try await put(row, of: answer, in: targets)
+                try await put(row, of: answer, collations: collations, in: targets)
                 return true
             }
         case .cursor(let name, let cursor, let arguments):

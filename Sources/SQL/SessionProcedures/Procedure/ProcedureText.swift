@@ -35,6 +35,8 @@ package struct ProcedureText {
 
     /// To a type as the engine spells it, whose FLOAT is a double precision in a statement.
     static func cast(_ sql: String, to type: String) -> String {
+        // To PostgreSQL's grammar the engine's BIT would be a bit(1).
+        if type.uppercased() == "BIT" { return "CAST(\(sql) AS VARBIT)" }
         guard type.contains("FLOAT"), let text = try? SQLText(type) else { return "CAST(\(sql) AS \(type))" }
         let words = text.tokens.indices.map {
             text.string(text.tokens[$0]) == "FLOAT" && text.token(at: $0 + 1).kind != .leftParen ? "REAL" : text.string(text.tokens[$0])

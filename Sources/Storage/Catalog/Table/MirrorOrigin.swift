@@ -41,6 +41,7 @@ extension DataType {
     package var mirroredText: DataType {
         switch self {
         case .enumeration: .varchar
+        case .list(.citext): .list(.varchar)
         case .alias where isSpelledByEngine || self == .citext || self == .alias("point", .varchar): .varchar
         default: self
         }

@@ -77,3 +77,53 @@ final class RowFilter {
         }
     }
 }
+
+extension RowFilter {
+    /// For a new mirror. The filter compares texts by their bytes, so it must not be asked what the source would answer
+    /// otherwise.
+    static func requireComparableBytes(_ condition: String?, columns: [SourceTable.Column]) throws(LeibrixError) {
+        guard let expression = condition.flatMap({ Expression(stored: $0) }) else { return }
+        func refuse(_ column: SourceTable.Column, _ what: String, hint: String) -> LeibrixError {
+            LeibrixError(.incompatibleSchema, "the WHERE clause \(what) \"\(column.name)\" by its bytes", hint: hint)
+        }
+        for column in columns where column.type.mirroredText == .varchar && !column.isEnum {
+            let name: String = column.name.lowercased()
+            if !column.hasByteOrder, expression.contains(where: { orders($0, by: [name]) }) {
+                throw refuse(column, "would order", hint: "Use =, IN or LIKE, or cast it to text to order its bytes.")
+            }
+            let isPadded: Bool = column.paddedLength != nil && expression.contains(where: maySeeBlanks)
+            if isPadded || !column.hasByteEquality, readsBare(name, in: expression) {
+                throw refuse(column, "would compare", hint: "Cast it to text, or compare lower() of it.")
+            }
+        }
+    }
+
+    private static func maySeeBlanks(_ expression: Expression) -> Bool {
+        switch expression.kind {
+        case .constant(.string(let text), _): text.hasSuffix(" ")
+        case .call(let call): call.name.contains("~") || call.name.lowercased().contains("like")
+        default: false
+        }
+    }
+
+    /// Whether it reads the column otherwise than as a plain text, or to test for NULL.
+    private static func readsBare(_ name: String, in expression: Expression) -> Bool {
+        switch expression.kind {
+        case .column(let path): path.last?.lowercased() == name
+        case .isNull(let operand), .isNotNull(let operand), .cast(let operand, _, _):
+            operand.children.contains { readsBare(name, in: $0) }
+        case .call(let call) where ["lower", "upper"].contains(call.name.lowercased()): false
+        default: expression.children.contains { readsBare(name, in: $0) }
+        }
+    }
+}
+
+extension SourceTable.Column {
+    /// PostgreSQL's C and POSIX.
+    fileprivate var hasByteOrder: Bool { collation == "950" || collation == "951" }
+
+    /// A collation that a user has created may be nondeterministic.
+    fileprivate var hasByteEquality: Bool {
+        type == .varchar && collation.flatMap { UInt32($0) } ?? 0 < 16_384
+    }
+}

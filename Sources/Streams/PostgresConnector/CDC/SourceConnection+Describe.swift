@@ -49,9 +49,10 @@ extension SourceConnection {
             if keepsDefinitions, let declared = Self.typeName(row[17]), let base = Self.typeName(row[18]) {
                 column.keepType(
                     declared: declared, base: base, isArray: row[14] != "0", moneyScale: UInt8(row[19]) ?? 2)
-            } else if row[14] == "0", let base = Self.typeName(row[18]), base.kind == "b", base.path[1] == "citext" {
-                // As text it would be compared by its case.
-                column.type = .citext
+            }
+            // As text it would be compared by its case.
+            if let base = Self.typeName(row[18]), base.kind == "b", base.path[1] == "citext", Int(row[14]) ?? 0 <= 1 {
+                (column.type, column.lostType) = (row[14] == "0" ? .citext : .list(.citext), nil)
             }
             // Stored values rely on their expression.
             if !row[15].isEmpty { column.invariants.insert(row[15]) }

@@ -35,10 +35,15 @@ extension SourceConnection {
               (SELECT min(format_type(b.oid, NULL)) FROM \(Self.columns(readBy: "c.oid"))
                 AND (b.typtype IN ('r', 'm') OR b.typname IN ('inet', 'cidr', 'tsvector', 'tsquery', 'hstore'))),
               EXISTS (SELECT FROM pg_options_to_table(reloptions)
-                WHERE CASE option_name WHEN 'security_barrier' THEN option_value::boolean END)
+                WHERE CASE option_name WHEN 'security_barrier' THEN option_value::boolean END),
+              EXISTS (SELECT FROM pg_rewrite r, pg_operator o WHERE ev_class = c.oid AND oprname = '/'
+                AND oprleft = 'money'::regtype AND strpos(ev_action::text, ':opno ' || o.oid || ' ') > 0),
+              EXISTS (SELECT FROM pg_rewrite r JOIN pg_depend ON objid = r.oid JOIN pg_class p ON p.oid = refobjid
+                WHERE ev_class = c.oid AND p.relkind = 'p'
+                  AND strpos(pg_get_viewdef(c.oid), 'ONLY ' || p.oid::regclass) > 0)
             FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
             WHERE nspname = \(sqlString(path[0])) AND relname = \(sqlString(path[1])) AND relkind IN ('v', 'm')
-            """, width: 7)
+            """, width: 9)
         guard let row = found.first, let oid = UInt32(row[0]), !row[1].isEmpty else {
             return try describePartition(path)
         }
@@ -51,6 +56,8 @@ extension SourceConnection {
         (view.securedTable, view.typeLostInDatasets) = (security.securedTable, row[5].isEmpty ? nil : row[5])
         view.bypassedPolicies =
             security.ownerRestriction.map { "row-level security of \($0.table) applies to its owner \($0.role)" }
+        if row[7] == "t" { view.refusal = "it divides money, which is numeric here" }
+        if row[8] == "t" { view.refusal = "it reads a partitioned table with ONLY, and so none of its rows" }
         for used in try dependencies(ofView: oid) {
             let (kind, name) = (used[0], [used[1], used[2]])
             if kind == "relation" {

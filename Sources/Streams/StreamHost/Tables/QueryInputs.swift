@@ -91,17 +91,28 @@ struct QueryInputs {
             guard case .alias(let name, .varchar) = column.type, column.type != .numeric else { return false }
             return !name.lowercased().hasPrefix("json") && words.contains(column.name)
         }
+        // A stored stream keeps its plan.
+        let wasRounding: Bool = object.meaning?.roundsNumerics == true
         try follow(&object, words, isExact: isOfTables || readsNumerics || readsOwnTypes)
         // A lookup's server compares its keys itself, and is asked by the bare columns.
         let asksLookup: Bool = streams.contains { $0.kind == .lookup }
         if isOfTables || isPostgres && readsOwnTypes && !asksLookup { return }
         if readsNumerics || readsOwnTypes {
-            // Joins of events test one pair at a time, which is too slow with numerics of any size.
-            if isPostgres, !serialized.contains("\"join_type\""), (try? host.explainUnmade(object)) != nil { return }
+            let isExact: Bool = readsNumerics || !serialized.contains("\"join_type\"")
+            if isPostgres, isExact, !wasRounding, (try? host.explainUnmade(object)) != nil { return }
             try follow(&object, words, isExact: false)
             object.meaning?.roundsNumerics = readsNumerics
+            if readsNumerics, !wasRounding { try refuseRounding(object) }
         }
         if isPostgres, serialized.contains("numeric"), losesDigits(object) { try follow(&object, words, isExact: true) }
+    }
+
+    private func refuseRounding(_ object: StreamObject) throws(LeibrixError) {
+        // What else is wrong with the query comes first.
+        _ = try host.explainUnmade(object)
+        throw LeibrixError(
+            .streamNotSupported, "this query cannot keep all digits of a numeric without a precision",
+            hint: "Declare the source's column as numeric(p, s), or cast it in a stream that this query reads.")
     }
 
     /// Whether the planner refuses a cast to numeric that only an exact stream can hold.

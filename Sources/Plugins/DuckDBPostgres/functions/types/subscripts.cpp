@@ -5,6 +5,7 @@
 #include "../rows.hpp"
 #include "../../rewrites/shapes.hpp"
 
+#include "duckdb/execution/expression_executor.hpp"
 #include "duckdb/parser/expression/list.hpp"
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
 
@@ -107,7 +108,26 @@ static Bound BindSlice(FunctionBindExpressionInput &input) {
 	return array;
 }
 
+// (array, n): with more subscripts than it has dimensions, an array has no element.
+static Bound BindOfDimensions(FunctionBindExpressionInput &input) {
+	auto array = std::move(input.children[0]);
+	int64_t dimensions = 0;
+	for (auto type = array->return_type; type.id() == LogicalTypeId::LIST; dimensions++) {
+		type = LogicalType(ListType::GetChildType(type));
+	}
+	if (!input.children[1]->IsFoldable()) {
+		throw BinderException("the number of subscripts must be a constant");
+	}
+	auto number = [](int64_t value) -> Bound { return make_uniq<BoundConstantExpression>(Value::BIGINT(value)); };
+	auto subscripts = ExpressionExecutor::EvaluateScalar(input.context, *input.children[1]).GetValue<int64_t>();
+	if (dimensions == 0 || dimensions >= subscripts) {
+		return array;
+	}
+	return EngineCall(input.context, "array_slice", Arguments(std::move(array), number(1), number(0)));
+}
+
 static void AddSlices(Functions &functions) {
+	functions.Add(Planned("lbx_of_dimensions", 2, BindOfDimensions));
 	functions.Add(Each("lbx_not_negative", {INT8}, INT8, [](const Row &row) { return std::max<int64_t>(row.Get<int64_t>(0), 0); }));
 	ScalarFunction slice("lbx_slice", {LogicalType::ANY}, LogicalType::ANY, [](DataChunk &input, ExpressionState &state, Vector &result) {
 		auto body = [&](const Row &row) { return Sliced(input.GetValue(0, row.row), row, 1); };

@@ -120,22 +120,28 @@ extension StoredExpression {
     /// `table` is that of whose rows it is an expression.
     package static func engineText(_ sql: String, over table: TableDefinition? = nil) -> String {
         guard var text = try? SQLText(sql) else { return sql }
-        if let table { text.notes.meanings = padding(in: sql, over: table) }
+        if let table { text.notes.meanings = meanings(in: sql, over: table) }
         return (try? text.forEngine())?.assemble(session: { _ in "NULL" }).sql ?? sql
     }
 
-    /// Where it sees the trailing blanks of a char(n), which the values of a new row do not tell the engine.
-    private static func padding(in sql: String, over table: TableDefinition) -> [Int: TokenMeaning] {
+    /// Where it sees the trailing blanks of a char(n), which the values of a new row do not tell the engine, or the
+    /// case of a citext.
+    private static func meanings(in sql: String, over table: TableDefinition) -> [Int: TokenMeaning] {
         let columns: [AnalyzedColumn] = table.columns.map { column in
-            AnalyzedColumn(name: column.name, type: column.declared.map { SQLType($0.oid, modifier: $0.modifier) })
+            let text: SQLType? = column.type == .citext || column.type == .varchar ? SQLType(column.type) : nil
+            let declared: SQLType? = column.declared.map { SQLType($0.oid, modifier: $0.modifier) }
+            return AnalyzedColumn(name: column.name, type: declared ?? text)
         }
         let head: String = "SELECT "
-        guard columns.contains(where: { $0.type?.oid == PostgresOID.bpchar }),
+        let hasCitext: Bool = table.columns.contains { $0.type == .citext }
+        guard hasCitext || columns.contains(where: { $0.type?.oid == PostgresOID.bpchar }),
             let syntax = StatementSyntax(head + sql + "\nFROM \(sqlIdentifier(table.name))")
         else { return [:] }
         let namespace = Namespace(TableCatalog(), searchPath: ["public"]) { _, _ in columns }
         var meanings: [Int: TokenMeaning] = [:]
-        for (position, meaning) in QueryAnalyzer.analyze(syntax, in: namespace).meanings {
+        let analysis: Analysis = QueryAnalyzer.analyze(syntax, in: namespace)
+        for (position, meaning) in analysis.meanings where analysis.required.contains(position) {
+            if meaning == .cast("text") { meanings[position - head.utf8.count] = meaning }
             if case .padded(_, isOnlyShown: false) = meaning { meanings[position - head.utf8.count] = meaning }
         }
         return meanings

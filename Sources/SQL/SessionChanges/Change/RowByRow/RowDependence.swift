@@ -34,23 +34,29 @@ struct RowDependence: Sendable {
         _ catalog: TableCatalog
     ) {
         guard !table.isSource else { return nil }
-        let defaults = Set(defaulted.compactMap(\.defaultSQL).flatMap(Self.names))
+        let defaults = Set(defaulted.compactMap(\.defaultSQL).flatMap(TableCatalog.names))
         // The engine keeps the calls of one select list in row order itself; these are in different ones.
         let draws = names.contains("nextval") || names.contains("default")
         let triggers = table.triggers("BEFORE", "INSERT", isOfRows: true).compactMap { catalog.function($0.function) }
-        let later = returned + (draws ? defaults : []) + triggers.map(\.body).flatMap(Self.names)
-        let ownTable = catalog.view(table.id)?.partition.flatMap { catalog.table($0.table) } ?? table
-        let state = Self.sequenceReaders.union([table.name, ownTable.name, "execute"])
-        let readers = catalog.functions.filter { function in
-            function.volatility == "VOLATILE" && !function.returnsSet
-                && (names.contains(function.name) || defaults.contains(function.name))
-                && Self.reaches(state, from: function.body, catalog)
-        }
+        let later = returned + (draws ? defaults : []) + triggers.map(\.body).flatMap(TableCatalog.names)
+        let readers = Self.readers(of: table, among: names.union(defaults), or: Self.sequenceReaders, catalog)
         guard !readers.isEmpty || !Self.sequenceReaders.isDisjoint(with: later) else { return nil }
         // Where several schemas have a name, the text does not tell which of them has the other macro.
         inlined = Set(readers.filter(\.isInlinedVolatile).map(\.name)).filter { name in
             !catalog.namesakes.contains(name)
                 || catalog.functions.allSatisfy { $0.name != name || $0.isInlinedVolatile }
+        }
+    }
+
+    /// The VOLATILE functions of these names that may read the table, or call one of the `others`.
+    static func readers(
+        of table: TableDefinition, among names: Set<String>, or others: Set<String> = [], _ catalog: TableCatalog
+    ) -> [FunctionDefinition] {
+        let ownTable = catalog.view(table.id)?.partition.flatMap { catalog.table($0.table) } ?? table
+        let state: Set<String> = others.union([table.name, ownTable.name, "execute"])
+        return catalog.functions.filter { function in
+            function.volatility == "VOLATILE" && !function.returnsSet && names.contains(function.name)
+                && catalog.reaches(state, from: function.body)
         }
     }
 
@@ -67,22 +73,5 @@ struct RowDependence: Sendable {
             return .replacement(edits.sql, origin: origin)
         }
         return RewrittenSQL(bytes: text.bytes, pieces: pieces)
-    }
-
-    private static func names(in sql: String) -> [String] {
-        (try? SQLText(sql)).map { $0.tokens.compactMap($0.name) } ?? []
-    }
-
-    /// Whether a text has one of the names, itself or through functions and views.
-    private static func reaches(_ wanted: Set<String>, from sql: String, _ catalog: TableCatalog) -> Bool {
-        var (texts, seen) = ([sql], Set<String>())
-        while let text = texts.popLast() {
-            let found = Set(names(in: text)).subtracting(seen)
-            if !found.isDisjoint(with: wanted) { return true }
-            seen.formUnion(found)
-            texts += catalog.functions.filter { found.contains($0.name) }.map(\.body)
-            texts += catalog.views.filter { found.contains($0.name) }.map(\.sql)
-        }
-        return false
     }
 }

@@ -104,6 +104,7 @@ package struct TablePolicyHandler: StatementWork {
     {
         guard let written else { return nil }
         let (name, catalog) = (relation.name, context.tableCatalog)
+        try PolicyBinder(context).requireWrittenCasts(in: written, on: name)
         let bound = try await PolicyBinder(context).bind(written, on: name.name)
         let own = PolicyDependency(
             relation.id == nil ? .stream : .relation, schema: name.schema, name: name.name, id: relation.id)

@@ -37,6 +37,13 @@ struct TypeHandler: StatementWork {
         var builder = try await CreateTableHandler(context).builder(
             of: TableDefinition(id: TableID(0), schema: schema, name: name, columns: [], owner: context.user.name), fields, parsed)
         for field in fields { try builder.add(field) }
+        for field in builder.table.columns {
+            if case .length = field.modifier ?? .anyLength { continue }
+            throw LeibrixError(
+                .notSupported,
+                "field \"\(field.name)\" of a composite type cannot be padded or rounded to \(field.declaredType)",
+                hint: "Declare it without the length or precision, and a char(n) as varchar(n).")
+        }
         return builder.table.columns
     }
 

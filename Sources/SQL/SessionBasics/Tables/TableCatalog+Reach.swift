@@ -1,0 +1,21 @@
+package import Catalog
+internal import SQLSyntax
+
+extension TableCatalog {
+    package static func names(in sql: String) -> [String] {
+        (try? SQLText(sql)).map { $0.tokens.compactMap($0.name) } ?? []
+    }
+
+    /// Whether a text has one of the names, itself or through functions and views.
+    package func reaches(_ wanted: Set<String>, from sql: String) -> Bool {
+        var (texts, seen) = ([sql], Set<String>())
+        while let text = texts.popLast() {
+            let found = Set(Self.names(in: text)).subtracting(seen)
+            if !found.isDisjoint(with: wanted) { return true }
+            seen.formUnion(found)
+            texts += functions.filter { found.contains($0.name) }.map(\.body)
+            texts += views.filter { found.contains($0.name) }.flatMap { [$0.sql, $0.definition] }
+        }
+        return false
+    }
+}
