@@ -79,7 +79,7 @@ def answers():
     """every query of the workloads has DuckDB's answer"""
     if os.environ.get("LEIBRIX_SOAK"):
         return passes("--check")
-    passes("--check", "--storage", "datasets", "web", "ssb", "mart", "explore", "grafana", "devops", "iot")
+    passes("--check", "--storage", "datasets", "web", "ssb", "mart", "explore", "grafana", "devops", "iot", "slopes")
     passes("--check", "--storage", "datasets", "erp", "usage", "billing", "desk", "freight", "arcade", "lettings")
     passes("--check", "--storage", "tables", "ssb")
     passes("--check", "--only", "looker", "mart-numeric")

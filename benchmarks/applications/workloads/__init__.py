@@ -2,7 +2,23 @@ from collections.abc import Callable
 from functools import partial
 
 from ..workload import Workload
-from . import arcade, billing, desk, devops, erp, explore, freight, grafana, iot, lettings, mart, ssb, usage, web
+from . import (
+    arcade,
+    billing,
+    desk,
+    devops,
+    erp,
+    explore,
+    freight,
+    grafana,
+    iot,
+    lettings,
+    mart,
+    slopes,
+    ssb,
+    usage,
+    web,
+)
 
 # By name, from a scale. Shop is not among them: its queries are another project's.
 GENERATED: dict[str, Callable[[float], Workload]] = {
@@ -22,6 +38,7 @@ GENERATED: dict[str, Callable[[float], Workload]] = {
     "freight": freight.workload,
     "arcade": arcade.workload,
     "lettings": lettings.workload,
+    "slopes": slopes.workload,
 }
 
 # Workloads' large tables, with the key by which they are sharded.
