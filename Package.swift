@@ -442,6 +442,7 @@ let tests: [(path: String, uses: [String])] = [
     ("Query/AccelerationTests", ["Acceleration", "DuckDBKit", "Columnar", "Base", "Platform"]),
     ("Plugins/PlannerTests", [
         "Acceleration", "Analyzer", "Base", "ColumnStore", "Columnar", "DuckDBKit", "Platform", "SQLSyntax", "StoredSubqueries",
+        "Scheduling",
     ]),
     ("Query/StoredSubqueriesTests", ["StoredSubqueries", "DuckDBKit"]),
     ("Query/RecipesTests", ["Recipes", "QueryChecks", "Columnar", "Base", "Platform"]),

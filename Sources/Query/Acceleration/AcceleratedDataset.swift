@@ -1,6 +1,7 @@
 package import DuckDBKit
 internal import Platform
 internal import ScanKernels
+internal import Scheduling
 
 /// A dataset as its engine tells it to the accelerator.
 package struct DatasetStatus: Sendable {
@@ -46,6 +47,9 @@ final class AcceleratedDataset: Sendable {
         var hasChanged = true
         var hasNewDemand = false
         var advisedAt: Double
+        /// The funds that advice, and the cheapest next step of a paused rollup, wait for.
+        var adviceNanos: Int?
+        var pausedNanos: [JobKind: Int] = [:]
         /// The signatures of the indexed columns, as they are on disk.
         var savedIndexes: Set<String> = []
 
@@ -75,16 +79,23 @@ final class AcceleratedDataset: Sendable {
             return distrustsPartials ? 0 : min(budget, left + rollupBytes(declared: false))
         }
 
-        func needsAdvice(at now: Double) -> Bool {
-            let pause = hasNewDemand ? AccelerationLimits.adviceSeconds : AccelerationLimits.reviewSeconds
-            return !demands.isEmpty && now - advisedAt >= pause || rollupBytes(declared: false) > budget
+        func needsAdvice(at now: Double, funds: Int) -> Bool {
+            let isPending: Bool = hasNewDemand || adviceNanos != nil
+            let pause = isPending ? AccelerationLimits.adviceSeconds : AccelerationLimits.reviewSeconds
+            let isCovered: Bool = !isPending || funds > adviceNanos ?? 0
+            return !demands.isEmpty && now - advisedAt >= pause && isCovered || rollupBytes(declared: false) > budget
         }
     }
 
     let state: Lock<State>
     let kernels: KernelCache = KernelCache()
 
-    init(_ status: DatasetStatus, now: Double) { state = Lock(State(status: status, advisedAt: now)) }
+    let account: LearningAccount
+
+    init(_ status: DatasetStatus, _ account: LearningAccount, now: Double) {
+        state = Lock(State(status: status, advisedAt: now))
+        self.account = account
+    }
 
     /// Returns whether maintenance is due.
     func update(_ status: DatasetStatus, now: Double) -> Bool {
@@ -98,9 +109,10 @@ final class AcceleratedDataset: Sendable {
             state.status = status
             let budget = new == nil ? 0 : state.partialBudget(kernelBytes: kernelBytes)
             state.partials.share(budget, withRollupBytes: state.rollupBytes(declared: false))
-            let hasChecks = !state.checks.isEmpty || state.partialCheck != nil
-            let hasWork = state.hasChanged || hasChecks || !state.suggested.isEmpty
-            return (hasWork || state.needsAdvice(at: now), state.kernelBudget)
+            let hasChecks = (!state.checks.isEmpty || state.partialCheck != nil) && !account.isOverdrawn
+            let canResume: Bool = state.pausedNanos.contains { account.funds(for: $0) > $1 }
+            let hasWork = state.hasChanged || hasChecks || canResume || !state.suggested.isEmpty
+            return (hasWork || state.needsAdvice(at: now, funds: account.funds(for: .rollups)), state.kernelBudget)
         }
         kernels.declareIndexes(on: Set(status.declaredIndexes.values))
         kernels.adviseIndexes(on: Set(status.sourceIndexes))
@@ -139,10 +151,15 @@ final class AcceleratedDataset: Sendable {
     }
 
     func noteUse(_ use: AggregatePlan.Use, by aggregate: EpochAggregate) {
-        let isSampled = use.rollup.usage.counts.withLock { counts in
+        // The time of a row is measured without the kernels, which would have been faster.
+        let rows: Int = use.savedRows / (aggregate.hasKernel ? AccelerationLimits.rollupRowCost : 1)
+        let (isSampled, savedNanos): (Bool, Int) = use.rollup.usage.counts.withLock { counts in
             counts.hits += 1
-            counts.savedRows += use.savedRows
-            return counts.hits % AccelerationLimits.checkInterval == 1
+            counts.savedRows += rows
+            return (counts.hits % AccelerationLimits.checkInterval == 1, Int(Double(rows) * counts.nanosPerRow))
+        }
+        if let item = use.rollup.item(of: state.withLock { $0.status.name }) {
+            account.credit(savedNanos: savedNanos, to: item)
         }
         guard isSampled, let check = RollupCheck(use, of: aggregate) else { return }
         state.withLock { if $0.checks.count <= $0.rollups.count { $0.checks.append(check) } }

@@ -53,6 +53,8 @@ enum AccelerationLimits {
     static let buildBytesMin: Int = 32 << 20
     static let epochGroupsMax = 2_000_000
     static let sampleRowsMax = 4_000_000
+    /// The time that so many rows take tells what an estimate will cost.
+    static let probeRows: Int = 8_192
     /// Files of a rollup, beyond which they are merged.
     static let partsMax = 8
     /// Rows of a rollup that one thread reads in one step.

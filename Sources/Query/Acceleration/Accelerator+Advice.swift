@@ -30,7 +30,9 @@ package struct Advice: Sendable {
 extension Accelerator {
     package func advice(dataset id: String) -> [Advice] {
         guard let dataset = dataset(id) else { return [] }
-        let rollups = dataset.state.withLock { $0.rollups }.filter { !$0.isDeclared && $0.state == .ready }.map {
+        let rollups = dataset.state.withLock { $0.rollups }.filter {
+            !$0.isDeclared && $0.isUsable && !$0.parts.isEmpty
+        }.map {
             Advice(key: $0.name, hits: $0.usage.counts.withLock { $0.hits }, subject: .rollup($0.definition))
         }
         let indexes = dataset.kernels.indexes.filter(\.isLearned).map {

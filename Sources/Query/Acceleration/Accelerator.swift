@@ -200,7 +200,10 @@ public final class Accelerator: Sendable {
         var due: [String: [String]] = [:]
         for status in statuses {
             let own =
-                before[status.id] ?? RollupMaintenance(AcceleratedDataset(status, now: now), directory: folder(status))
+                before[status.id]
+                ?? RollupMaintenance(
+                    AcceleratedDataset(status, scheduler.account(of: status.tenant), now: now),
+                    directory: folder(status))
             current[status.id] = own
             if own.dataset.update(status, now: now) { due[status.tenant, default: []].append(status.id) }
         }

@@ -17,16 +17,16 @@ package enum CheckLimits {
     static let marginNanos: Int = 2_000_000
     /// Plain runs before acceleration is tried again. They double each time it loses.
     static let plainRuns: ClosedRange<Int> = 8...1_024
-    /// Unused budget accrues for this long.
-    static let savedSecondsMax: Int = 300
-    /// Samples leave so much of it for new shapes.
-    static let reservedSeconds: Int = 30
-    /// The plain plan of a shape whose warm runs cost more is measured at once, on a loan if need be.
+    /// Samples leave so much of the funds for checks to new shapes, whose first checks need no more to start.
+    static let reservedNanos: Int = 100_000_000
+    /// A sample needs no more funds than this, however long it has taken before.
+    static let sampleNanosMax: Int = 30_000_000_000
+    /// The plain plan of a shape whose warm runs cost more may save much, so it is measured from the funds for builds.
     static let costlyNanos: Int = 100_000_000
-    /// Nothing more is lent while the loans are as much as accrues in this time.
-    static let borrowedSecondsMax: Int = 900
     /// A measurement waits for at most so many runs while they still leave work to warm-ups.
     static let coldRunsMax: Int = 3
+    /// So many cold runs in a row ask for no stored subquery, since ids and indexes may make it needless.
+    static let unstoredColdRuns: Int = 2
     /// So many warm-ups may follow each other. Then the runs between two of them double, within these bounds.
     static let eagerWarmUps: Int = 4
     static let warmUpPauseRuns: ClosedRange<Int> = 1...64
@@ -34,10 +34,8 @@ package enum CheckLimits {
     static let plainNanosPerReportNano: Int = 10
     /// One report counts for at most so many runs.
     static let reportedRunsMax: Int = 16
-    /// A rerun is not ordered with less. So much is set aside for it, or all that wait would count on one balance.
+    /// The least estimate of a rerun. Estimates are set aside, or all that wait would count on the same funds.
     static let rerunNanosMin: Int = 10_000_000
-    /// A rerun that is stopped has spent its time for nothing, so it may overdraw by what accrues in this time.
-    static let overdraftSeconds: Int = 10
     /// How often a check is started that has to give way for memory.
     package static let attemptsMax: Int = 3
     /// Of a larger answer only the number of rows is compared.

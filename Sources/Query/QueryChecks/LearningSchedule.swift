@@ -10,19 +10,26 @@ struct LearningSchedule: Sendable {
     /// The plain runs since the last report, and what planning that one cost.
     private var unreported: (runs: Int, nanos: Int) = (0, 0)
     private var reportNanos: Int = 0
+    /// The latest runs that have all left something to build, and what the last such run took.
+    private(set) var coldRuns: Int = 0
+    private(set) var coldNanos: Int?
+    /// Twice what the last warm-up had taken when the funds ran out, so that a step that long can end.
+    private var neededNanos: Int = 0
 
-    /// Whether a warm-up follows this run. They become rare if they do not help, as when what they build is evicted.
-    mutating func ranAccelerated(isCold: Bool) -> Bool {
-        if !isCold { (warmUps, pausedRuns) = (0, 0) }
-        guard isCold, !isBusy else { return false }
+    /// The estimate of the warm-up that follows this run, if one does. They become rare if they do not help, as when
+    /// what they build is evicted.
+    mutating func ranAccelerated(isCold: Bool, nanos: Int) -> Int? {
+        coldRuns = isCold ? coldRuns + 1 : 0
+        if isCold { coldNanos = nanos } else { (warmUps, pausedRuns) = (0, 0) }
+        guard isCold, !isBusy else { return nil }
         guard pausedRuns == 0 else {
             pausedRuns -= 1
-            return false
+            return nil
         }
         (isBusy, warmUps) = (true, warmUps + 1)
         let surplus = warmUps - CheckLimits.eagerWarmUps
         pausedRuns = surplus < 0 ? 0 : Backoff(CheckLimits.warmUpPauseRuns).wait(doublings: surplus)
-        return true
+        return max(nanos, neededNanos)
     }
 
     /// The runs whose demand is to be reported now, if any.
@@ -33,7 +40,7 @@ struct LearningSchedule: Sendable {
         return min(unreported.runs, CheckLimits.reportedRunsMax)
     }
 
-    mutating func warmUpEnded() { isBusy = false }
+    mutating func warmUpEnded(overdrawnAtNanos nanos: Int?) { (isBusy, neededNanos) = (false, 2 * (nanos ?? 0)) }
 
     mutating func reportEnded(nanos: Int) { (isBusy, reportNanos) = (false, nanos) }
 }

@@ -11,11 +11,23 @@ package struct RerunOrder: Sendable {
     package let checks: Bool
     /// The cost to beat, if the plain plan is to be measured.
     package let acceleratedNanos: Int?
-    /// What it may spend whatever the budget's balance. Such an order is urgent.
-    package let borrowedNanos: Int
+    /// It measures a costly shape, and is paid like a build.
+    package let isInvestment: Bool
+    /// What it may spend even if that overdraws the account.
+    package let estimateNanos: Int
+}
 
-    /// What is taken from the balance until it has ended.
-    var reservedNanos: Int { borrowedNanos > 0 ? 0 : CheckLimits.rerunNanosMin }
+/// What the tenant's account has for reruns.
+package struct RerunFunds: Sendable {
+    var checkNanos: Int
+    /// What other learning leaves.
+    var spareNanos: Int
+
+    package init(checkNanos: Int, spareNanos: Int) { (self.checkNanos, self.spareNanos) = (checkNanos, spareNanos) }
+
+    fileprivate mutating func add(_ nanos: Int, for order: RerunOrder) {
+        if order.isInvestment { spareNanos += nanos } else { checkNanos += nanos }
+    }
 }
 
 package struct RerunOutcome: Sendable {
@@ -35,15 +47,16 @@ package struct RerunOutcome: Sendable {
 }
 
 package struct ShapeTable: Sendable {
-    package var budget: RerunBudget
     private let choosesPlans: Bool
+    /// The estimates of the orders that have not ended.
+    private var promised = RerunFunds(checkNanos: 0, spareNanos: 0)
     private var records = LRUCache<Shape, ShapeRecord>(countMax: CheckLimits.shapesMax)
     /// The hash values of shapes whose records start again at their next use.
     private var forgotten: Set<Int> = []
     /// Apart, so that other statements do not push them out.
     private var distrusted = LRUCache<Shape, Distrust>(countMax: CheckLimits.distrustedShapesMax)
 
-    package init(budget: RerunBudget, choosesPlans: Bool) { (self.budget, self.choosesPlans) = (budget, choosesPlans) }
+    package init(choosesPlans: Bool) { self.choosesPlans = choosesPlans }
 
     package var distrustsAnyShape: Bool { distrusted.count > 0 }
 
@@ -72,24 +85,24 @@ package struct ShapeTable: Sendable {
     }
 
     /// Before an accelerated run: whether to keep what a rerun would need.
-    package mutating func mayRerun(_ statement: ShapedStatement, route: String, at now: UInt64) -> Bool {
+    package mutating func mayRerun(_ statement: ShapedStatement, route: String, funds: RerunFunds) -> Bool {
         let record = knownRecord(of: statement.shape) ?? ShapeRecord()
         let measures = choosesPlans && record[statement.constants].measuresNextRun
-        return measures && record.mayMeasureNextRun && budget.lends(at: now)
-            || order(statement, route, record, acceleratedNanos: measures ? 0 : nil, at: now) != nil
+        return measures && record.mayMeasureNextRun && funds.spareNanos - promised.spareNanos > CheckLimits.costlyNanos
+            || order(statement, route, record, acceleratedNanos: measures ? 0 : nil, funds) != nil
     }
 
     /// After it. `isKept`: what a rerun needs is there. `isCold`: it has left work to a warm-up.
     /// Each order must be followed by `rerunEnded`.
     package mutating func ranAccelerated(
-        _ statement: ShapedStatement, route: String, nanos: Int, isKept: Bool, isCold: Bool = false, at now: UInt64
+        _ statement: ShapedStatement, route: String, nanos: Int, isKept: Bool, isCold: Bool = false, funds: RerunFunds
     ) -> RerunOrder? {
         var record = knownRecord(of: statement.shape) ?? ShapeRecord()
         let warmNanos = choosesPlans ? record[statement.constants].ranAccelerated(nanos: nanos, isCold: isCold) : nil
-        let ordered = isKept ? order(statement, route, record, acceleratedNanos: warmNanos, at: now) : nil
+        record.lastNanos = nanos
+        let ordered = isKept ? order(statement, route, record, acceleratedNanos: warmNanos, funds) : nil
         (record.runs, record.route) = (record.runs + 1, route)
-        if let ordered, ordered.borrowedNanos > 0 { budget.borrow(ordered.borrowedNanos, at: now) }
-        if let ordered { budget.spend(ordered.reservedNanos, at: now) }
+        if let ordered { promised.add(ordered.estimateNanos, for: ordered) }
         if let warmNanos, ordered?.acceleratedNanos == nil { record.judgeByLastCheck(statement, warmNanos: warmNanos) }
         if ordered?.checks == true { record.isChecking = true }
         if ordered?.acceleratedNanos != nil { record.isMeasuring = true }
@@ -104,12 +117,27 @@ package struct ShapeTable: Sendable {
         records.insert(record, for: statement.shape)
     }
 
-    /// After each accelerated run: whether a warm-up follows, and then `warmUpEnded`.
-    package mutating func ordersWarmUp(of shape: Shape, isCold: Bool) -> Bool {
-        update(shape) { $0.learning.ranAccelerated(isCold: isCold) } ?? false
+    /// After each accelerated run that took `nanos`: the estimate of the warm-up that follows, if one does.
+    /// `warmUpEnded` must follow then.
+    package mutating func ordersWarmUp(of shape: Shape, isCold: Bool, nanos: Int) -> Int? {
+        update(shape) { $0.learning.ranAccelerated(isCold: isCold, nanos: nanos) }.flatMap(\.self)
     }
 
-    package mutating func warmUpEnded(of shape: Shape) { update(shape) { $0.learning.warmUpEnded() } }
+    /// False once a later run has found all that it needs, which another shape's warm-up may have built.
+    package mutating func needsWarmUp(_ shape: Shape) -> Bool { knownRecord(of: shape)?.learning.coldRuns != 0 }
+
+    /// Whether warm-ups have had their chance to make the shape cheap, and have not.
+    package mutating func staysCold(_ shape: Shape) -> Bool {
+        knownRecord(of: shape)?.learning.coldRuns ?? 0 >= CheckLimits.unstoredColdRuns
+    }
+
+    /// `overdrawnAtNanos` is its cost if it was stopped for lack of funds.
+    package mutating func warmUpEnded(of shape: Shape, overdrawnAtNanos: Int? = nil) {
+        update(shape) { $0.learning.warmUpEnded(overdrawnAtNanos: overdrawnAtNanos) }
+    }
+
+    /// What the shape's last run took that did without ids or indexes.
+    package mutating func coldNanos(of shape: Shape) -> Int? { knownRecord(of: shape)?.learning.coldNanos }
 
     /// After each plain run: for how many runs to report what acceleration would need. `reportEnded` must follow.
     package mutating func ordersReport(of shape: Shape, plainNanos: Int) -> Int? {
@@ -133,11 +161,9 @@ package struct ShapeTable: Sendable {
 
     /// Returns whether a plan of the shape has lost its trust, so that cached results may be wrong.
     @discardableResult
-    package mutating func rerunEnded(_ order: RerunOrder, _ outcome: RerunOutcome, at now: UInt64) -> Bool {
+    package mutating func rerunEnded(_ order: RerunOrder, _ outcome: RerunOutcome) -> Bool {
         let shape = order.statement.shape
-        let onLoan = min(outcome.spentNanos, order.borrowedNanos)
-        budget.borrow(onLoan - order.borrowedNanos, at: now)
-        budget.spend(outcome.spentNanos - onLoan - order.reservedNanos, at: now)
+        promised.add(-order.estimateNanos, for: order)
         update(shape) { $0.rerunEnded(order, outcome) }
         guard outcome.verdict == .mismatch else { return false }
         let before = distrusted.value(for: shape) ?? []
@@ -147,22 +173,28 @@ package struct ShapeTable: Sendable {
     }
 
     private func order(
-        _ statement: ShapedStatement, _ route: String, _ record: ShapeRecord, acceleratedNanos: Int?, at now: UInt64
+        _ statement: ShapedStatement, _ route: String, _ record: ShapeRecord, acceleratedNanos: Int?,
+        _ funds: RerunFunds
     ) -> RerunOrder? {
-        let (run, balance) = (record.runs + 1, budget.balance(at: now))
+        let (run, balance) = (record.runs + 1, funds.checkNanos - promised.checkNanos)
         let wanted = record.mayMeasureNextRun ? acceleratedNanos : nil
-        let borrowed = wanted.flatMap { $0 > CheckLimits.costlyNanos && budget.lends(at: now) ? $0 : nil }
         let isFunded = run >= record.pausedUntilRun && balance >= CheckLimits.rerunNanosMin
-        let isEarly = record.checkedRun <= CheckLimits.firstWarmRun
         let isNewRoute = !record.checkedRoutes.contains(route)
-        let reserve = isEarly || isNewRoute ? 0 : budget.nanosPerSecond * CheckLimits.reservedSeconds
-        let isAffordable = balance >= min(reserve + record.neededNanos, budget.nanosMax)
-        let checks = isFunded && !record.isChecking && (isNewRoute || run >= record.checkedRun) && isAffordable
-        let measured = borrowed ?? wanted.flatMap { isFunded && $0 <= balance ? $0 : nil }
+        let estimate = max(record.neededNanos, record.lastNanos, CheckLimits.rerunNanosMin)
+        // Cheap samples keep the funds low, so the first checks of a costly shape would never find their estimate.
+        let needed =
+            isNewRoute || record.checkedRun <= CheckLimits.firstWarmRun
+            ? min(estimate, CheckLimits.reservedNanos)
+            : min(CheckLimits.reservedNanos + estimate, CheckLimits.sampleNanosMax)
+        let checks = isFunded && !record.isChecking && (isNewRoute || run >= record.checkedRun) && balance >= needed
+        let isInvestment =
+            !checks
+            && wanted.map { $0 > CheckLimits.costlyNanos && $0 <= funds.spareNanos - promised.spareNanos } == true
+        let measured = wanted.flatMap { checks || isInvestment || isFunded && $0 <= balance ? $0 : nil }
         guard checks || measured != nil else { return nil }
         return RerunOrder(
-            statement: statement, route: route, checks: checks, acceleratedNanos: measured, borrowedNanos: borrowed ?? 0
-        )
+            statement: statement, route: route, checks: checks, acceleratedNanos: measured, isInvestment: isInvestment,
+            estimateNanos: max(checks ? estimate : 0, measured ?? 0, CheckLimits.rerunNanosMin))
     }
 }
 
@@ -192,6 +224,7 @@ private struct ShapeRecord: Sendable {
     var runs: Int = 0
     /// Of the last of them.
     var route: String = ""
+    var lastNanos: Int = 0
     var learning: LearningSchedule = LearningSchedule()
     var checkedRoutes: [String] = []
     /// The next run to check.
@@ -199,11 +232,11 @@ private struct ShapeRecord: Sendable {
     /// A rerun is on its way.
     var isChecking: Bool = false
     var isMeasuring: Bool = false
-    /// After reruns without a result, ever longer. A check that failed does not delay a measurement on a loan.
+    /// After reruns without a result, ever longer. A check that failed does not delay an investment.
     var pausedUntilRun: Int = 0
     private var pauseRuns: Int = 0
     private var hasMeasurementFailed: Bool = false
-    /// Twice what a rerun had used when the budget ran out.
+    /// What the last check took, or twice that if the funds ran out.
     var neededNanos: Int = 0
     /// The plain plan was chosen for some constants, and was wrong for others.
     var dependsOnConstants: Bool = false
@@ -228,7 +261,7 @@ private struct ShapeRecord: Sendable {
         }
     }
 
-    /// Where the budget allows no measurement.
+    /// Where the funds allow no measurement.
     mutating func judgeByLastCheck(_ statement: ShapedStatement, warmNanos: Int) {
         guard !isMeasuring, let check = lastCheck.take() else { return }
         guard !dependsOnConstants || check.constants == statement.constants else { return }
@@ -248,7 +281,7 @@ private struct ShapeRecord: Sendable {
         }
         if order.checks {
             (isChecking, hasFailed) = (false, hasFailed || outcome.verdict == nil)
-            neededNanos = outcome.hasOverdrawn ? 2 * outcome.spentNanos : 0
+            neededNanos = outcome.spentNanos * (outcome.hasOverdrawn ? 2 : 1)
         }
         if order.checks, outcome.verdict != nil {
             if !checkedRoutes.contains(order.route) { checkedRoutes.append(order.route) }

@@ -1,6 +1,7 @@
-// An engine's side of the scheduler: its load, its budget, and the refresh of cached results.
+// An engine's side of the scheduler: its load, its account, and the refresh of cached results.
 package import Base
 internal import Caching
+package import Columnar
 package import Doorway
 package import DuckDBKit
 internal import Platform
@@ -24,30 +25,58 @@ package final class BackgroundAccount: Sendable {
         self.cpuNanosPerSecond = Atomic(cpuNanosPerSecond)
     }
 
-    /// The budget while statements run, without that of reruns.
+    /// The pace of background work while statements run.
     package func setBudget(cpuNanosPerSecond nanos: Int) { cpuNanosPerSecond.store(nanos, ordering: .relaxed) }
+
+    /// For the first database of a process.
+    package func registerMetrics(in metrics: MetricsRegistry) {
+        let (scheduler, account): (Scheduler, LearningAccount) = (scheduler, scheduler.account(of: tenant))
+        metrics.computed("leibrix_background_jobs_running", "Background jobs that run now.") {
+            scheduler.counts.running
+        }
+        metrics.computed("leibrix_background_jobs_waiting", "Background jobs that wait now.") {
+            scheduler.counts.waiting
+        }
+        metrics.computed("leibrix_background_jobs_unfunded", "Background jobs that wait for their account's funds.") {
+            scheduler.counts.unfunded
+        }
+        metrics.computed("leibrix_learning_balance_microseconds", "CPU time that learning may still spend.") {
+            account.balanceNanos / 1_000
+        }
+        scheduler.countCPU(
+            in: metrics.counter("leibrix_background_cpu_microseconds_total", "CPU time of background jobs."))
+    }
+
+    /// Those of leibrix.learning.
+    package static let columns: [DataType.Field] = [
+        .init("tenant", .varchar), .init("kind", .varchar), .init("relation", .varchar), .init("name", .varchar),
+        .init("spent_ms", .double), .init("saved_ms", .double), .init("uses", .bigInt),
+    ]
+
+    /// The costliest first.
+    package var rows: [[Value]] {
+        scheduler.account(of: tenant).totals.sorted { $0.value.spentNanos > $1.value.spentNanos }.map { item, totals in
+            let texts: [String?] = [tenant, item.kind.rawValue, item.relation, item.name]
+            let times: [Value] = [totals.spentNanos, totals.savedNanos].map { .double(Double($0) / 1e6) }
+            return texts.map { $0.map(Value.string) ?? .null } + times + [.integer(Int64(totals.uses))]
+        }
+    }
 }
 
 /// The scheduler holds it weakly. A weak reference to the engine itself would slow down each of its retains.
 final class ScheduledEngine: ScheduledDatabase {
     private let background: BackgroundAccount
     private let admission: Admission
-    private let reruns: Reruns
     private let ledger: MemoryLedger
     private let executors: ExecutorPool
     let recipes: Lock<RecipeKeeper?> = Lock(nil)
 
-    init(
-        _ background: BackgroundAccount, admission: Admission, reruns: Reruns, ledger: MemoryLedger,
-        executors: ExecutorPool
-    ) {
-        self.executors = executors
-        (self.background, self.admission, self.reruns, self.ledger) = (background, admission, reruns, ledger)
+    init(_ background: BackgroundAccount, admission: Admission, ledger: MemoryLedger, executors: ExecutorPool) {
+        (self.background, self.admission, self.ledger, self.executors) = (background, admission, ledger, executors)
     }
 
     var load: DatabaseLoad {
-        let rate: Int =
-            background.cpuNanosPerSecond.load(ordering: .relaxed) + reruns.shapes.withLock { $0.budget.nanosPerSecond }
+        let rate: Int = background.cpuNanosPerSecond.load(ordering: .relaxed)
         var load: DatabaseLoad = DatabaseLoad(
             tenant: background.tenant, memoryBytes: background.monitor.memoryLimitBytes, cpuNanosPerSecond: rate)
         (load.hasStatements, load.isMemoryShort) = (admission.counts.running > 0, background.monitor.isMemoryShort)

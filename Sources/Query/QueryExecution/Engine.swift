@@ -87,8 +87,7 @@ package final class Engine: Sendable {
         planMisses = metrics.counter("leibrix_plan_cache_misses_total", "Statements that an executor had to plan.")
         genericRuns = metrics.counter(
             "leibrix_generic_plan_runs_total", "Statements that a generic plan has answered, without any planning.")
-        scheduled = ScheduledEngine(
-            background, admission: admission, reruns: reruns, ledger: ledger, executors: executors)
+        scheduled = ScheduledEngine(background, admission: admission, ledger: ledger, executors: executors)
         ledger.register(JoinCaches(monitor: background.monitor))
         if let subqueries { ledger.register(subqueries) }
         if let accelerator { ledger.register(DerivedData(accelerator, tenant: background.tenant)) }

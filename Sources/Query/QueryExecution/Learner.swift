@@ -39,20 +39,31 @@ final class Learner: Sendable {
         facts.volatility != .volatile && !facts.isSharded && !facts.relations.contains(where: \.isPartial)
     }
 
-    /// `cold` is set if the run has left something to build.
-    func ranAccelerated(_ run: ShapeRun, cold: RerunInput?) {
-        let (shape, isCold) = (run.statement.shape, cold != nil)
-        guard reruns.shapes.withLock({ $0.ordersWarmUp(of: shape, isCold: isCold) }), let cold else { return }
+    /// `cold` is set if the run has left something to build. `isFromRows`: it has read no rollup or stored subquery, so
+    /// what it has gained since the shape's last cold run is due to ids and indexes.
+    func ranAccelerated(_ run: ShapeRun, cold: RerunInput?, nanos: Int, isFromRows: Bool) {
+        let (shape, isCold, item) = (run.statement.shape, cold != nil, LearningItem(.warmUp, of: run))
+        let (estimate, coldNanos): (Int?, Int?) = reruns.shapes.withLock {
+            ($0.ordersWarmUp(of: shape, isCold: isCold, nanos: nanos), $0.coldNanos(of: shape))
+        }
+        if !isCold, isFromRows, let coldNanos { reruns.runner.account.credit(savedNanos: coldNanos - nanos, to: item) }
+        guard let estimate, let cold else { return }
         // Its dependencies fail as soon as it has built a join index.
         let deadline: UInt64 = Reruns.deadlineNanos
-        let isQueued = reruns.runner.submit(.warmUp) { [self] job in
-            let ran = reruns.runAgain(job, over: cold.tables, until: deadline) { (connection) throws(LeibrixError) in
-                try warmUp(cold, on: connection)
+        let isQueued = reruns.runner.submit(.warmUp, learning: item, estimateNanos: estimate) { [self] job in
+            guard reruns.shapes.withLock({ $0.needsWarmUp(shape) }) else {
+                return reruns.shapes.withLock { $0.warmUpEnded(of: shape) }
+            }
+            // What it has built by then is kept, and the next one goes on from there.
+            let hasOverdrawn: @Sendable (Int) -> Bool = { $0 > estimate && job.account.isOverdrawn }
+            let ran = reruns.runAgain(job, over: cold.tables, until: deadline, hasSpentEnough: hasOverdrawn) {
+                (connection) throws(LeibrixError) in try warmUp(cold, on: connection)
             }
             Log.debug(
                 "warm_up.ended", .text("fingerprint", run.origin.fingerprint), .number("cpu_us", ran.nanos / 1_000),
                 .text("outcome", ran.result != nil ? "complete" : "stopped"))
-            reruns.shapes.withLock { $0.warmUpEnded(of: shape) }
+            let overdrawnAt: Int? = ran.result == nil && hasOverdrawn(ran.nanos) ? ran.nanos : nil
+            reruns.shapes.withLock { $0.warmUpEnded(of: shape, overdrawnAtNanos: overdrawnAt) }
             warmUps.add()
         }
         if !isQueued { reruns.shapes.withLock { $0.warmUpEnded(of: shape) } }
@@ -64,8 +75,8 @@ final class Learner: Sendable {
         guard let runs = reruns.shapes.withLock({ $0.ordersReport(of: statement.shape, plainNanos: nanos) }) else {
             return
         }
-        let deadline: UInt64 = Reruns.deadlineNanos
-        let isQueued = reruns.runner.submit(.demandReport) { [self] job in
+        let (deadline, item) = (Reruns.deadlineNanos, LearningItem(.demandReport, of: run))
+        let isQueued = reruns.runner.submit(.demandReport, learning: item, estimateNanos: 0) { [self] job in
             let ran = reruns.runAgain(job, over: input.tables, until: deadline) {
                 (connection) throws(LeibrixError) -> String? in
                 let (plan, facts) = try bind(input, on: connection)

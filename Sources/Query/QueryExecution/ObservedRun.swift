@@ -5,6 +5,7 @@ internal import Platform
 internal import QueryChecks
 internal import QueryRouter
 internal import Recipes
+internal import Scheduling
 internal import StoredSubqueries
 
 /// A client's statement on its way through the engine: its CPU time, and what a rerun would need of it. Times are those
@@ -94,6 +95,7 @@ final class ObservedRun: @unchecked Sendable {
     func finished() {
         guard exchange(&isExecuting, with: false), routed.cached == nil else { return }
         let (nanos, elapsed) = (planningNanos + taskNanos, Int(Clock.system.monotonicNanos() - beganAt))
+        reruns.runner.account.deposit(statementNanos: nanos)
         // A missing replica goes first, since one statement cures it.
         let replica: String? = routed.query?.rewrites.compactMap(\.obstacle).first { $0.hasPrefix("a holder has no") }
         let obstacle = run.plan.reason ?? replica ?? routed.query?.declined
@@ -104,7 +106,9 @@ final class ObservedRun: @unchecked Sendable {
             if let input { learner?.ranPlain(run, input, statement, nanos: taskNanos) }
             return
         }
-        if let subqueries, let statement, let facts = routed.query, subqueries.wants(facts, nanos: taskNanos) {
+        if let subqueries, let statement, let facts = routed.query, subqueries.wants(facts, nanos: taskNanos),
+            input == nil || facts.readsStoredSubquery || reruns.shapes.withLock({ $0.staysCold(run.statement.shape) })
+        {
             let (shape, constants) = (run.statement.shape.hashValue, run.statement.constants)
             let use = SubqueryUse(facts.subqueries, shape: shape, constants: constants, nanos: taskNanos)
             subqueries.observe(use, of: statement)
@@ -118,12 +122,13 @@ final class ObservedRun: @unchecked Sendable {
                 readsOnlyDatasets: facts.readsOnlyDatasets)
             recipes.note(cost, of: run, statement)
         }
-        // The same plan twice would only use up the budget.
+        // The same plan twice would only use up the funds.
         let differs = routed.query?.isRewritten == true || usedIndex || planningNanos > taskNanos
         reruns.ranAccelerated(
             run, route: Self.checkedRoute(route, routed.query), nanos: nanos, kept.take(), isCold: input != nil,
             differsFromPlain: differs)
-        learner?.ranAccelerated(run, cold: input)
+        let isFromRows: Bool = routed.decision.route != .rollup && routed.query?.readsStoredSubquery != true
+        learner?.ranAccelerated(run, cold: input, nanos: nanos, isFromRows: isFromRows)
     }
 
     /// The plain plan may exceed a limit that the accelerated one keeps. Returns whether to go back to that.

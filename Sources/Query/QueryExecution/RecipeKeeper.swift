@@ -130,7 +130,7 @@ final class RecipeKeeper: Sendable {
             return step
         }
         guard let step else { return }
-        let isQueued: Bool = reruns.runner.submit(.demandReport) { [self] job in
+        let isQueued: Bool = reruns.runner.submit(.demandReport, learning: LearningItem(.restore)) { [self] job in
             perform(step, job)
             state.withLock { $0.isBusy = false }
             if !isPaced { tick() }

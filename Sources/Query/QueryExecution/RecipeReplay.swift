@@ -52,6 +52,7 @@ struct RecipeReplay: Sendable {
                 }
             }
         }
+        job.account.restore(earnedNanos: uses.reduce(0) { $0 + Int(Double($1.use.nanos) * $1.use.weight) })
         for (use, statement) in uses { learner.subqueries?.observe(use, of: statement) }
     }
 
@@ -60,6 +61,7 @@ struct RecipeReplay: Sendable {
         return withPlan(of: sample, recipe, job) { statement, plan, facts in
             if needsStoredRows, recipe.readsStoredSubquery, !facts.readsStoredSubquery { return .tooEarly }
             let runs: Int = recipe.readsRollup ? Self.reportedRunsMax : 0
+            if recipe.readsRollup { job.account.restore(earnedNanos: recipe.nanos * recipe.runs) }
             _ = learner.reportAggregates(of: facts, tenant: statement.tenant, runs: runs)
             for aggregate in facts.aggregates { learner.accelerator.adopt(tableIndexes: indexes, for: aggregate) }
             // One that fails or is stopped would do so again.

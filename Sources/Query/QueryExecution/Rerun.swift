@@ -6,6 +6,7 @@ internal import Columnar
 internal import DuckDBKit
 internal import Platform
 internal import QueryChecks
+internal import Scheduling
 
 /// What a rerun needs of the client's run.
 struct RerunInput: Sendable {
@@ -42,6 +43,8 @@ struct Rerun: Sendable {
     let input: RerunInput
     /// By the monotonic clock.
     let deadlineNanos: UInt64
+
+    var kind: JobKind { order.isInvestment ? .measurement : .check }
 
     /// On a connection of the `BackgroundRunner`. Throws where there is neither a verdict nor a cost.
     func perform(on connection: Connection) throws(LeibrixError) -> RerunOutcome {

@@ -1,5 +1,5 @@
 // Drives a database's `ShapeTable`: has the statements that it orders run again without acceleration, until they have
-// their result or overdraw the budget.
+// their result or overdraw the tenant's account.
 internal import Base
 internal import Caching
 internal import Columnar
@@ -13,8 +13,8 @@ package import Usage
 
 package final class Reruns: Sendable {
     package struct Options: Sendable {
-        /// The budget. 0: nothing runs again.
-        let cpuNanosPerSecond: Int
+        /// Of the statements' CPU time. 0: nothing runs again.
+        let checkPercent: Int
         /// Whether a shape runs with its plain plan where that is cheaper, and leaves costly builds to warm-ups.
         let choosesPlans: Bool
         /// Grows when a dataset is published.
@@ -25,10 +25,10 @@ package final class Reruns: Sendable {
         package var usage: UsageLog?
 
         package init(
-            cpuNanosPerSecond: Int, choosesPlans: Bool, publications: @escaping @Sendable () -> UInt64,
+            checkPercent: Int, choosesPlans: Bool, publications: @escaping @Sendable () -> UInt64,
             hasRoomForRetiredEpochs: @escaping @Sendable () -> Bool
         ) {
-            (self.cpuNanosPerSecond, self.choosesPlans) = (cpuNanosPerSecond, choosesPlans)
+            (self.checkPercent, self.choosesPlans) = (checkPercent, choosesPlans)
             (self.publications, self.hasRoomForRetiredEpochs) = (publications, hasRoomForRetiredEpochs)
         }
     }
@@ -51,8 +51,8 @@ package final class Reruns: Sendable {
     ) {
         (self.runner, self.ledger, self.options) = (runner, ledger, options)
         (self.results, counters) = (results, RerunCounters(metrics))
-        let budget = RerunBudget(nanosPerSecond: options.cpuNanosPerSecond, now: Self.now)
-        shapes = Lock(ShapeTable(budget: budget, choosesPlans: options.choosesPlans))
+        shapes = Lock(ShapeTable(choosesPlans: options.choosesPlans))
+        runner.account.reserveForChecks(percent: options.checkPercent)
     }
 
     private static var now: UInt64 { Scheduler.now }
@@ -81,8 +81,9 @@ package final class Reruns: Sendable {
         return runner.run(job, over: tables, isOver: isOver) { try? body($0) }
     }
 
-    package func setBudget(cpuNanosPerSecond: Int) {
-        shapes.withLock { $0.budget.setRate(nanosPerSecond: cpuNanosPerSecond, at: Self.now) }
+    private var funds: RerunFunds {
+        let spareNanos: Int = options.checkPercent > 0 ? runner.account.funds(for: .measurement) : 0
+        return RerunFunds(checkNanos: runner.account.funds(for: .check), spareNanos: spareNanos)
     }
 
     /// What was measured no longer holds, since their plans have new rows to read.
@@ -118,37 +119,42 @@ package final class Reruns: Sendable {
     }
 
     func mayRerun(_ run: ShapeRun, route: String) -> Bool {
-        shapes.withLock { $0.mayRerun(run.statement, route: route, at: Self.now) }
+        shapes.withLock { [funds] in $0.mayRerun(run.statement, route: route, funds: funds) }
             && (runner.hasRoom(for: .check) || runner.hasRoom(for: .measurement))
     }
 
     func ranPlain(_ run: ShapeRun, nanos: Int?) {
         if nanos != nil { counters.plainRuns.add() }
+        if let nanos, case .plain(_, let acceleratedNanos) = run.plan {
+            runner.account.credit(savedNanos: acceleratedNanos - nanos, to: LearningItem(.planChoice, of: run))
+        }
         shapes.withLock { $0.ranPlain(run.statement, nanos: nanos) }
     }
 
     func ranAccelerated(
         _ run: ShapeRun, route: String, nanos: Int, _ input: RerunInput?, isCold: Bool, differsFromPlain: Bool
     ) {
-        let (now, isKept) = (Self.now, input != nil)
+        let (funds, isKept) = (funds, input != nil)
         let order = shapes.withLock {
-            $0.ranAccelerated(run.statement, route: route, nanos: nanos, isKept: isKept, isCold: isCold, at: now)
+            $0.ranAccelerated(run.statement, route: route, nanos: nanos, isKept: isKept, isCold: isCold, funds: funds)
         }
         guard let order, let input else { return }
         let rerun = Rerun(order: order, run: run, input: input, deadlineNanos: Self.deadlineNanos)
-        let kind: JobKind = order.borrowedNanos > 0 ? .measurement : .check
-        if differsFromPlain, runner.submit(kind, { self.perform(rerun, $0) }) { return }
-        shapes.withLock { _ = $0.rerunEnded(order, RerunOutcome(), at: now) }
+        if differsFromPlain, submit(rerun, attempt: 1) { return }
+        shapes.withLock { _ = $0.rerunEnded(order, RerunOutcome()) }
     }
 
-    private func perform(_ rerun: Rerun, _ job: BackgroundJob, attempt: Int = 1) {
+    private func submit(_ rerun: Rerun, attempt: Int) -> Bool {
+        let item = LearningItem(rerun.order.isInvestment ? .planChoice : .answerCheck, of: rerun.run)
+        return runner.submit(rerun.kind, learning: item) { self.perform(rerun, $0, attempt: attempt) }
+    }
+
+    private func perform(_ rerun: Rerun, _ job: BackgroundJob, attempt: Int) {
         let (outcome, gaveWay) = outcome(of: rerun, job)
         // The scheduler holds it back until memory is no longer short.
-        if gaveWay, outcome.verdict == nil, rerun.order.checks, rerun.order.borrowedNanos == 0,
-            attempt < CheckLimits.attemptsMax,
-            runner.submit(.check, { self.perform(rerun, $0, attempt: attempt + 1) })
+        if gaveWay, outcome.verdict == nil, rerun.order.checks, attempt < CheckLimits.attemptsMax,
+            submit(rerun, attempt: attempt + 1)
         {
-            shapes.withLock { $0.budget.spend(outcome.spentNanos, at: Self.now) }
             return counters.count(outcome, isCheck: false)
         }
         Log.debug(
@@ -157,7 +163,7 @@ package final class Reruns: Sendable {
             .number("plain_us", (outcome.plainNanos ?? 0) / 1_000),
             .number("cpu_us", outcome.spentNanos / 1_000),
             .text("outcome", rerun.summary(of: outcome, gaveWay: gaveWay)))
-        let hasLostTrust = shapes.withLock { $0.rerunEnded(rerun.order, outcome, at: Self.now) }
+        let hasLostTrust = shapes.withLock { $0.rerunEnded(rerun.order, outcome) }
         if hasLostTrust { saveDistrust(of: rerun.run) }
         let isWrong: Bool = outcome.verdict == .mismatch && outcome.ruling != .accelerated
         // Other shapes read the same stored subqueries and join indexes, and with the same bound plan the same results.
@@ -177,11 +183,11 @@ package final class Reruns: Sendable {
 
     private func outcome(of rerun: Rerun, _ job: BackgroundJob) -> (RerunOutcome, gaveWay: Bool) {
         let order = rerun.order
-        guard order.borrowedNanos > 0 || spendableNanos > 0 else { return (RerunOutcome(hasOverdrawn: true), false) }
+        let isOverdrawn: @Sendable () -> Bool = { job.account.funds(for: rerun.kind) < -AccountLimits.overdraftNanos }
+        guard !isOverdrawn() else { return (RerunOutcome(hasOverdrawn: true), false) }
         // Without a check it is enough to know that the plain plan is no cheaper.
         let enoughNanos = order.acceleratedNanos.map { $0 + Self.setupNanos } ?? .max
-        let loanNanos = order.borrowedNanos > 0 ? enoughNanos : 0
-        let hasOverdrawn: @Sendable (Int) -> Bool = { [self] in $0 > loanNanos + max(spendableNanos, 0) }
+        let hasOverdrawn: @Sendable (Int) -> Bool = { $0 > order.estimateNanos + Self.setupNanos && isOverdrawn() }
         let run: BackgroundRunner.Run<RerunOutcome> = runAgain(
             job, over: rerun.input.tables, until: rerun.deadlineNanos, dependencies: rerun.input.facts.dependencies,
             hasSpentEnough: { hasOverdrawn($0) || !order.checks && $0 > enoughNanos }, rerun.perform)
@@ -191,8 +197,10 @@ package final class Reruns: Sendable {
         outcome.spentNanos = spent
         return (outcome, run.gaveWay)
     }
+}
 
-    private var spendableNanos: Int { shapes.withLock { $0.budget.spendable(at: Self.now) } }
+extension LearningItem {
+    init(_ kind: Kind, of run: ShapeRun) { self.init(kind, name: run.origin.fingerprint) }
 }
 
 private struct RerunCounters: Sendable {

@@ -18,22 +18,29 @@ package final class BackgroundRunner: Sendable {
 
     package let scheduler: Scheduler
     package let tenant: String
+    package let account: LearningAccount
     private let database: Database
     private let isClosed: Atomic<Bool> = Atomic(false)
 
     package init(_ scheduler: Scheduler, database: Database, tenant: String) {
         (self.scheduler, self.database, self.tenant) = (scheduler, database, tenant)
+        account = scheduler.account(of: tenant)
     }
 
     package func hasRoom(for kind: JobKind) -> Bool {
         scheduler.hasRoom(for: JobTicket(kind, owner: self, tenant: tenant))
     }
 
-    /// Returns false if there is no room, or after `close`.
+    /// Returns false if there is no room, or after `close`. `JobTicket` explains the arguments.
     @discardableResult
-    package func submit(_ kind: JobKind, isUrgent: Bool = false, _ work: @escaping BackgroundJob.Work) -> Bool {
+    package func submit(
+        _ kind: JobKind, isUrgent: Bool = false, learning: LearningItem? = nil, estimateNanos: Int? = nil,
+        _ work: @escaping BackgroundJob.Work
+    ) -> Bool {
         guard !isClosed.load(ordering: .sequentiallyConsistent) else { return false }
-        return scheduler.submit(JobTicket(kind, owner: self, tenant: tenant, isUrgent: isUrgent)) { [self] job in
+        let ticket = JobTicket(
+            kind, owner: self, tenant: tenant, isUrgent: isUrgent, learning: learning, estimateNanos: estimateNanos)
+        return scheduler.submit(ticket) { [self] job in
             if !isClosed.load(ordering: .sequentiallyConsistent) { work(job) }
         }
     }

@@ -1,9 +1,10 @@
 // Decides which background jobs run. It has no threads and no clock: the caller reports the time, the load and the
 // CPU time of jobs, and starts those that it is given.
 //
-// While no statement runs, jobs start at once and cost nothing. Otherwise each tenant has a balance of CPU time, which
-// accrues at a fixed rate. Its jobs start, and its builds go on, only while that balance is positive. So they take a
-// bounded share of a server that is never idle, and always get that share.
+// Whether a job is affordable is for its tenant's `LearningAccount` to say. The queue paces those that are: while no
+// statement runs, they start at once. Otherwise each tenant has a balance of CPU time, which accrues at a fixed rate.
+// Its jobs start, and its builds go on, only while that balance is positive. So they take a bounded share of a server
+// that is never idle, and always get that share.
 //
 // The server may also pause all jobs of this process that no client waits for, in favour of other tenants.
 
@@ -13,6 +14,10 @@ struct JobQueue<Job: AnyObject & Sendable>: Sendable {
         let ticket: JobTicket
         let queuedAt: UInt64
         var chargedNanos: Int = 0
+        /// Set while it waits for funds, to start or to go on.
+        var unfundedSince: UInt64?
+
+        var isFunded: Bool { unfundedSince == nil }
     }
 
     private(set) var waiting: [Entry] = []
@@ -64,6 +69,22 @@ struct JobQueue<Job: AnyObject & Sendable>: Sendable {
         balances[ticket.tenant] = max(balance - nanos, -rate * SchedulingLimits.owedSecondsMax)
     }
 
+    /// Asks of each job whether it lacks funds. Returns those that have for too long, or are one paused build too many.
+    /// The caller stops them, and a stopped job lacks no funds.
+    mutating func fund(waiting cannotStart: (Job) -> Bool, running cannotGoOn: (Job) -> Bool) -> [Job] {
+        for index in waiting.indices {
+            waiting[index].unfundedSince = cannotStart(waiting[index].job) ? waiting[index].unfundedSince ?? now : nil
+        }
+        for index in running.indices {
+            running[index].unfundedSince = cannotGoOn(running[index].job) ? running[index].unfundedSince ?? now : nil
+        }
+        let surplus: ArraySlice<Entry> = running.filter { !$0.isFunded }.dropFirst(AccountLimits.pausedBuildsMax)
+        let expired: [Entry] = (waiting + running).filter { entry in
+            entry.unfundedSince.map { now >= $0 + AccountLimits.unfundedNanosMax } ?? false
+        }
+        return (expired + surplus).map(\.job)
+    }
+
     /// The next job to start, if any may. `ended` must follow.
     mutating func startNext() -> Job? {
         let ready: [Int] = waiting.indices.filter { hasThread(for: waiting[$0].ticket) && isDue(waiting[$0]) }
@@ -107,10 +128,12 @@ struct JobQueue<Job: AnyObject & Sendable>: Sendable {
     }
 
     private func hasThread(for ticket: JobTicket) -> Bool {
-        guard running.count < SchedulingLimits.threads, !running.contains(where: { $0.ticket.sharesLane(with: ticket) })
+        // A build that waits for its tenant's funds must not hold up other jobs.
+        let active: [JobTicket] = running.filter(\.isFunded).map(\.ticket)
+        guard active.count < SchedulingLimits.threads, !running.contains(where: { $0.ticket.sharesLane(with: ticket) })
         else { return false }
         if ticket.isUrgent { return true }
-        let others: [JobTicket] = running.map(\.ticket).filter { !$0.isUrgent }
+        let others: [JobTicket] = active.filter { !$0.isUrgent }
         return others.count < SchedulingLimits.threads - 1
             && (!ticket.kind.isBuild || others.count(where: \.kind.isBuild) < SchedulingLimits.buildsMax)
     }
@@ -120,7 +143,7 @@ struct JobQueue<Job: AnyObject & Sendable>: Sendable {
     private func isDue(_ entry: Entry) -> Bool {
         let ticket: JobTicket = entry.ticket
         if ticket.isUrgent { return true }
-        if isMachineBusy { return false }
+        if isMachineBusy || !entry.isFunded { return false }
         if !isOverdue(entry), loads.contains(where: { $0.tenant == ticket.tenant && $0.isMemoryShort }) { return false }
         // A worker of DuckDB's that takes a background task is lost to clients until that ends.
         let dueAt: UInt64 = min(

@@ -23,7 +23,18 @@ package enum JobKind: Sendable, Comparable, CaseIterable {
 
     var isBuild: Bool { self == .storedSubquery || self == .rollups }
 
-    /// `rerun_cpu` has admitted it already, so it counts against the budget but does not wait for it.
+    /// A kind leaves the account's funds to the claims of those with a lower rank.
+    var fundingRank: Int {
+        switch self {
+        case .resultRefresh, .patch: 0
+        case .warmUp, .demandReport: 1
+        case .storedSubquery: 2
+        case .rollups: 3
+        case .measurement, .check: 4
+        }
+    }
+
+    /// It holds a statement's rows and must not wait long, so it counts against the pace but does not wait for that.
     var isPrepaid: Bool { lane == .check }
 
     /// For each owner. The owners of builds order them one at a time, and a stored subquery has one patch.
@@ -35,11 +46,19 @@ package struct JobTicket: Sendable {
     let kind: JobKind
     let owner: ObjectIdentifier
     let tenant: String
-    /// A client waits for it, or soon would. It waits only for a thread and its lane, and is outside the budget.
+    /// A client waits for it, or soon would. It waits only for a thread and its lane, and is not paced.
     let isUrgent: Bool
+    /// What its CPU time is charged to; nil if a client has asked for it.
+    let learning: LearningItem?
+    /// With an estimate it waits until the account covers that. Without one its owner asks the account.
+    let estimateNanos: Int?
 
-    package init(_ kind: JobKind, owner: AnyObject, tenant: String, isUrgent: Bool = false) {
+    package init(
+        _ kind: JobKind, owner: AnyObject, tenant: String, isUrgent: Bool = false, learning: LearningItem? = nil,
+        estimateNanos: Int? = nil
+    ) {
         (self.kind, self.owner, self.tenant, self.isUrgent) = (kind, ObjectIdentifier(owner), tenant, isUrgent)
+        (self.learning, self.estimateNanos) = (learning, estimateNanos)
     }
 
     func sharesLane(with other: JobTicket) -> Bool { owner == other.owner && kind.lane == other.kind.lane }
@@ -51,7 +70,7 @@ package struct DatabaseLoad: Sendable {
     package var hasStatements: Bool = false
     package var isMemoryShort: Bool = false
     package let memoryBytes: Int
-    /// Its part of the tenant's budget.
+    /// Its part of the pace of the tenant's background work.
     package let cpuNanosPerSecond: Int
 
     package init(tenant: String, memoryBytes: Int, cpuNanosPerSecond: Int) {

@@ -17,6 +17,10 @@ package final class Scheduler: Sendable {
         weak var database: (any ScheduledDatabase)?
     }
 
+    private struct OpenAccount: Sendable {
+        weak var account: LearningAccount?
+    }
+
     private struct State {
         var queue: JobQueue<BackgroundJob> = JobQueue()
         var attached: [Attached] = []
@@ -29,11 +33,12 @@ package final class Scheduler: Sendable {
     }
 
     private let state: Lock<State> = Lock(State())
+    private let accounts: Lock<[String: OpenAccount]> = Lock([:])
     private let timer: Lock<DemandTimer?> = Lock(nil)
     private let pool: BlockingPool = BlockingPool(
-        name: "background", threads: SchedulingLimits.threads, priority: .rollups)
+        name: "background", threads: SchedulingLimits.threads + AccountLimits.pausedBuildsMax, priority: .rollups)
     private let promptPool: BlockingPool = BlockingPool(
-        name: "prompt", threads: SchedulingLimits.threads, priority: .queries)
+        name: "prompt", threads: SchedulingLimits.threads + AccountLimits.pausedBuildsMax, priority: .queries)
 
     package init() {
         let made = DemandTimer(name: "scheduler", periodMS: SchedulingLimits.tidyMS, followUps: 2) { [weak self] in
@@ -48,8 +53,24 @@ package final class Scheduler: Sendable {
     /// The nanoseconds of the monotonic clock.
     package static var now: UInt64 { Clock.system.monotonicNanos() }
 
-    package var counts: (running: Int, waiting: Int) {
-        state.withLock { ($0.queue.running.count, $0.queue.waiting.count) }
+    /// `unfunded` are the jobs that wait for funds, to start or to go on. They are not among the others.
+    package var counts: (running: Int, waiting: Int, unfunded: Int) {
+        state.withLock { state in
+            let (running, waiting) = (state.queue.running, state.queue.waiting)
+            let unfunded: Int = (running + waiting).count { !$0.isFunded }
+            return (running.count(where: \.isFunded), waiting.count(where: \.isFunded), unfunded)
+        }
+    }
+
+    /// It lasts while the tenant's databases and datasets hold it, so a new tenant of the same name gets a new one.
+    package func account(of tenant: String) -> LearningAccount {
+        accounts.withLock { accounts in
+            if let open = accounts[tenant]?.account { return open }
+            let made = LearningAccount()
+            accounts = accounts.filter { $0.value.account != nil }
+            accounts[tenant] = OpenAccount(account: made)
+            return made
+        }
     }
 
     /// Each job adds its microseconds when it ends.
@@ -77,14 +98,14 @@ package final class Scheduler: Sendable {
     /// Returns false if too many such jobs are waiting, which is never so for builds.
     @discardableResult
     package func submit(_ ticket: JobTicket, _ work: @escaping BackgroundJob.Work) -> Bool {
-        add(BackgroundJob(ticket, isAwaited: false, work))
+        add(BackgroundJob(ticket, account(of: ticket.tenant), isAwaited: false, work))
     }
 
     /// Returns when a build or a patch has run. Jobs of other kinds may be refused.
     package func complete(_ ticket: JobTicket, _ work: @escaping BackgroundJob.Work) async {
         precondition(ticket.kind.waitingMax == .max)
         await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
-            let awaited: BackgroundJob = BackgroundJob(ticket, isAwaited: true) { job in
+            let awaited = BackgroundJob(ticket, account(of: ticket.tenant), isAwaited: true) { job in
                 work(job)
                 continuation.resume()
             }
@@ -122,9 +143,23 @@ package final class Scheduler: Sendable {
         return state.withLock { $0.queue.add(job, job.ticket, at: now) }
     }
 
-    /// Whether nothing can happen until the server gives this process its turn.
+    /// Whether nothing can happen until the server gives this process its turn, or statements bring funds.
     private var waitsForTurn: Bool {
-        state.withLock { $0.queue.isMachineBusy && $0.queue.running.allSatisfy(\.job.isPaused) }
+        state.withLock { state in
+            state.queue.running.allSatisfy(\.job.isPaused)
+                && (state.queue.isMachineBusy
+                    || !(state.queue.running + state.queue.waiting).contains(where: \.isFunded))
+        }
+    }
+
+    /// The cheapest warm-up that waits has a claim, so that ids and indexes are paid for before any other build.
+    private func fund(_ queue: inout JobQueue<BackgroundJob>) {
+        for job in queue.fund(waiting: \.lacksFundsToStart, running: \.isOutOfFunds) { job.stop() }
+        let all: [BackgroundJob] = (queue.waiting + queue.running).map(\.job)
+        for jobs in Dictionary(grouping: all, by: \.ticket.tenant).values {
+            let estimates: [Int] = jobs.compactMap { $0.ticket.kind == .warmUp ? $0.ticket.estimateNanos : nil }
+            if let least = estimates.min() { jobs[0].account.claim(least, for: .warmUp, by: self) }
+        }
     }
 
     /// Returns the milliseconds until the next tick, if one is needed.
@@ -139,9 +174,10 @@ package final class Scheduler: Sendable {
             state.tickedAt = now
             state.queue.advance(to: now, loads: loads)
             state.queue.isMachineBusy = ProcessUsage.own[.isBackgroundPaused] != 0
+            fund(&state.queue)
             for entry in state.queue.running {
                 state.queue.charge(entry.job, totalNanos: entry.job.spentNanos)
-                entry.job.setMustPause(state.queue.mustPause(entry.ticket))
+                entry.job.setMustPause(!entry.isFunded || state.queue.mustPause(entry.ticket))
             }
             var started: [(BackgroundJob, Bool)] = []
             while let job = state.queue.startNext() { started.append((job, state.queue.runsPromptly(job.ticket))) }
@@ -163,7 +199,7 @@ package final class Scheduler: Sendable {
     /// For the server, which shares one budget among all processes.
     private static func publishUsage(_ state: inout State) {
         let running: [JobQueue<BackgroundJob>.Entry] = state.queue.running.filter { !$0.ticket.isUrgent }
-        let jobs: Int = running.count + state.queue.waiting.count { !$0.ticket.isUrgent }
+        let jobs: Int = (running + state.queue.waiting).count { !$0.ticket.isUrgent && $0.isFunded }
         ProcessUsage.own.set(.backgroundJobs, to: jobs)
         ProcessUsage.own.set(.backgroundNanos, to: running.reduce(state.endedNanos) { $0 + $1.chargedNanos })
     }
@@ -176,6 +212,8 @@ package final class Scheduler: Sendable {
             state.cpuMicros?.add(job.spentNanos / 1_000)
             if !job.ticket.isUrgent { state.endedNanos += job.spentNanos }
         }
+        // The next tick renews the claim if other warm-ups wait.
+        if job.ticket.kind == .warmUp { job.account.claim(0, for: .warmUp, by: self) }
         // One build often makes the next one due.
         ProcessActivity.note()
         wake()

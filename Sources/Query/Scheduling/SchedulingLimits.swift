@@ -1,6 +1,6 @@
 /// The limits of background work. docs/operate/sizing.md states those that users meet.
 package enum SchedulingLimits {
-    /// While statements run, a tenant's background work gets this percentage of its CPU, and `rerun_cpu` on top.
+    /// While statements run, a tenant's background work gets this percentage of its CPU at most.
     package static let busyCPUPercent: Int = 25
     /// For a tenant that has no database open in this process.
     static let defaultNanosPerSecond: Int = busyCPUPercent * 10_000_000

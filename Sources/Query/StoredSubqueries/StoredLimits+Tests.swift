@@ -17,7 +17,7 @@ extension StoredLimits {
             case ("statementNanosMin"?, let value?): statementNanosMin = value
             case ("creditNanosMin"?, let value?): creditNanosMin = value
             case ("quietSeconds"?, let value?): quietSeconds = Double(value)
-            case ("freeBuildNanos"?, let value?): freeBuildNanos = value
+            case ("gainFactor"?, let value?): gainFactor = value
             case ("dropsUnprofitable"?, let value?): dropsUnprofitable = value != 0
             default: preconditionFailure("LBX_TEST_STORED_LIMITS cannot set \(pair)")
             }

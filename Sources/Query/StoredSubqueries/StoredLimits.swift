@@ -8,8 +8,8 @@ package struct StoredLimits: Sendable {
     /// A page's other tiles may want more columns, so a build waits for a pause, but not for ever.
     package var quietSeconds: Double = 0.5
     package var patienceSeconds: Double = 30
-    /// All builds of a subquery together may take the CPU time of its statements, and this much more.
-    package var freeBuildNanos: Int = 1_000_000_000
+    /// A build is expected to save so many times what its statements have spent without it, and must cost no more.
+    package var gainFactor: Int = 8
     static let sampledShare: Double = 0.02
     /// A small row group may take so many times the bytes for each row.
     static let sampleErrorFactor: Int = 2
@@ -19,9 +19,6 @@ package struct StoredLimits: Sendable {
 
     /// After a slower statement the pause is longer in proportion.
     static let quickNanos: Double = 250_000_000
-    /// Rebuilding may take what stored subqueries have saved, and this part of the time of all observed statements.
-    static let upkeepShare: Double = 0.1
-    static let balanceNanosMax: Int = 600_000_000_000
     /// Whether rows are dropped that fail the trial below.
     package var dropsUnprofitable: Bool = true
     /// After so many uses by one shape it must have saved this part of what those statements took before.
@@ -39,6 +36,9 @@ package struct StoredLimits: Sendable {
     static let freeReplacements: Int = 2
     /// What was dropped is not tried again for so long.
     static let droppedSeconds: Double = 600
+    /// Rows are dropped when no statement has read them for so long: since their build, and since their last use.
+    static let neverReadSeconds: Double = 86_400
+    static let unreadSeconds: Double = 7 * 86_400
     static let benefitHalfLifeSeconds: Double = 3_600
 
     /// Stale rows are rebuilt when they have this part of their readers' `max_staleness` left, or so many times the

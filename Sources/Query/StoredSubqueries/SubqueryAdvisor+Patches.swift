@@ -58,12 +58,13 @@ extension SubqueryAdvisor {
         return due
     }
 
+    /// `isOverdrawn` says whether the tenant's account is, which pays for patches in the background.
     mutating func patchEnded(
-        _ key: Subquery.Digest, _ outcome: PatchOutcome, nanos: Int, isInBackground: Bool, beganAt: Double
+        _ key: Subquery.Digest, _ outcome: PatchOutcome, nanos: Int, isInBackground: Bool, beganAt: Double,
+        isOverdrawn: Bool = false
     ) {
         guard var record = records[key], var patching = record.patching else { return }
         defer { records[key] = record }
-        earn(-nanos)
         record.patches.nanos += nanos
         if isInBackground { (patching.isInBackground, patching.needsBackground) = (false, false) }
         switch outcome {
@@ -83,7 +84,7 @@ extension SubqueryAdvisor {
         case .impossible(let reason): return record.stopPatching(reason)
         }
         record.patching = patching
-        if isInBackground, upkeepNanos < -record.cost.buildNanos {
+        if isInBackground, isOverdrawn, record.patches.nanos > record.savedNanos + record.cost.buildNanos {
             record.stopPatching("its patches cost more than it saved")
         }
     }

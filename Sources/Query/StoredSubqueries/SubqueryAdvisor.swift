@@ -1,10 +1,13 @@
 // Which subqueries to store, by what statements have measurably spent on them. No I/O and no clock: the caller reports
 // statements and builds, and removes the rows of the keys that it is given.
 //
-//   LEARNING ── enough credit ──> BUILDING ──> READY ── no patch is possible ──> STALE ──> OUTDATED ── upkeep ──┐
-//                                    │  ▲        │ does not pay, or does not fit   │ in use, and upkeep           │
+//   LEARNING ── enough credit ──> BUILDING ──> READY ── no patch is possible ──> STALE ──> OUTDATED ── funds ───┐
+//                                    │  ▲        │ does not pay, or does not fit   │ in use, and funds            │
 //                          it failed └──┼─> DROPPED ── after a pause, more credit ─┤                              │
 //                                       └──────────────────────────────────────────┴───── with credit ────────────┘
+//
+// A build starts only if the tenant's account covers its estimate. The first makes that estimate from samples, and may
+// end there: the subquery is then DEFERRED.
 //
 // STALE rows serve sessions with `max_staleness`, and are rebuilt before they are too old for them. OUTDATED rows serve
 // nobody and are freed; those that had repaid their build are rebuilt at once.
@@ -12,6 +15,7 @@
 // A statement's time is credited to each of its subqueries by their estimated shares of its work. So one that many
 // reports have wins over a larger one that few have, and of those that the same reports have, the largest wins.
 package import DuckDBKit
+internal import Scheduling
 
 /// One statement that has run to its end.
 package struct SubqueryUse: Sendable {
@@ -23,7 +27,7 @@ package struct SubqueryUse: Sendable {
     package var nanos: Int
     /// How old an answer it accepted.
     var maxStalenessSeconds: Double = 0
-    /// The runs that it stands for in the allowance of builds. A recipe reports fewer than it has seen.
+    /// The runs that it stands for in the credit of builds. A recipe reports fewer than it has seen.
     package var weight: Double = 1
 
     package init(_ subqueries: [Subquery], shape: Int, constants: Int, nanos: Int) {
@@ -36,14 +40,15 @@ struct BuildOrder<Statement: Sendable>: Sendable {
     let statement: Statement
     let inputs: [String]
     let extraction: Extraction
-    /// It is stopped beyond this.
-    let nanosMax: Int
+    let item: LearningItem
+    /// 0 if it has none yet.
+    let estimatedNanos: Int
+    /// What it is expected to save.
+    let gainNanos: Int
     /// Of the inputs that are tables.
     let tableBytes: Int
     /// Sessions read the stale rows that it replaces, and those will soon be too old for them.
     let isUrgent: Bool
-    /// A first build starts only if its estimate is within `nanosMax`.
-    let isFirst: Bool
 }
 
 enum BuildOutcome: Sendable, Equatable {
@@ -51,6 +56,8 @@ enum BuildOutcome: Sendable, Equatable {
     case built(rows: Int, bytes: Int, isPatchable: Bool = false, key: String? = nil)
     /// The reason has no value of a row in it.
     case failed(reason: String)
+    /// It costs about so much, and that is more than there was to spend on it.
+    case deferred(estimatedNanos: Int, reason: String)
 }
 
 struct SubqueryAdvisor<Statement: Sendable>: Sendable {
@@ -58,20 +65,19 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
 
     let limits: StoredLimits
     var records: [Subquery.Digest: Record] = [:]
-    /// What rebuilding may still take.
-    private(set) var upkeepNanos: Int = 0
+    /// The estimate of the best build that was due at the last look, if the funds did not cover it.
+    private(set) var claimedNanos: Int = 0
     private var quietAt: Double = 0
     private var recordCount: Int = 0
     /// Shapes that are slower with rows which others gain from, and until when they do without them.
     private var harmedUntil: [Int: Double] = [:]
-    /// Of the build that is running: when it was ordered, and whether the upkeep pays for it.
-    private var running: (orderedAt: Double, isUpkeep: Bool) = (0, false)
+    /// Of the build that is running: when it was ordered, and whether it only renews the same rows.
+    private var running: (orderedAt: Double, isRenewal: Bool) = (0, false)
 
     init(limits: StoredLimits) { self.limits = limits }
 
     /// Returns the keys of stored subqueries that have turned out not to pay.
     mutating func observe(_ use: SubqueryUse, of statement: Statement, at now: Double) -> [Subquery.Digest] {
-        earn(Int(Double(use.nanos) * StoredLimits.upkeepShare))
         var useless: [Subquery.Digest] = []
         let served = use.subqueries.count(where: \.isServed)
         for (index, subquery) in use.subqueries.enumerated() {
@@ -82,10 +88,8 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
                 // A build would give it nothing that a patch does not.
                 records[subquery.key]?.see(addingNanos: 0, at: now)
             } else if nanos >= limits.statementNanosMin {
-                noteDemand(index, use, nanos: nanos, statement, at: now)
+                noteDemand(index, use, nanos: Int(Double(nanos) * use.weight), statement, at: now)
             }
-            let baseline: Int? = subquery.isServed ? records[subquery.key]?.baselines[use.shape] : nil
-            records[subquery.key]?.cost.earnedNanos += Int(Double(baseline ?? use.nanos) * use.weight)
         }
         return useless
     }
@@ -93,21 +97,18 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
     /// Whether statements of the shape should read no stored subquery.
     func isHarmed(_ shape: Int, at now: Double) -> Bool { harmedUntil[shape].map { now < $0 } ?? false }
 
-    mutating func earn(_ nanos: Int) { upkeepNanos = min(upkeepNanos + nanos, StoredLimits.balanceNanosMax) }
-
     /// Returns whether it still pays for any shape.
     private mutating func noteHit(_ key: Subquery.Digest, _ use: SubqueryUse, among count: Int, at now: Double) -> Bool
     {
         guard var record = records[key], record.size != nil else { return true }
         defer { records[key] = record }
-        (record.hits, record.isInUse) = (record.hits + 1, true)
+        (record.hits, record.isInUse, record.readAt) = (record.hits + 1, true, now)
         record.cost.unreadNanos -= exchange(&record.cost.awaitedNanos, with: 0)
         record.tolerate(use.maxStalenessSeconds, at: now)
         let baseline = record.baselines[use.shape]
         let saved = baseline.map { ($0 - use.nanos) / count } ?? 0
         record.savedNanos += saved
         record.see(addingNanos: saved, at: now)
-        earn(max(saved, 0))
         guard limits.dropsUnprofitable else { return true }
         guard let baseline, record.state == .ready || record.state == .stale else { return true }
         record.trials[use.shape, default: ShapeTrial(at: now)].add(
@@ -189,28 +190,30 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         return true
     }
 
-    /// The next build, if one is due and none is running. `buildEnded` must follow.
-    mutating func nextBuild(at now: Double) -> BuildOrder<Statement>? {
+    /// The next build, if one is due, `funds` cover it, and none is running. `buildEnded` must follow.
+    mutating func nextBuild(at now: Double, funds: Int) -> BuildOrder<Statement>? {
+        claimedNanos = 0
         guard !records.values.contains(where: { $0.state == .building }) else { return nil }
-        guard let (key, record) = mostUrgentRebuild(at: now) ?? mostDemanded(at: now) else { return nil }
+        let due: [(key: Subquery.Digest, value: Record)] = urgentRebuilds(at: now) + demanded(at: now)
+        guard let (key, record) = due.first(where: { $0.value.cost.estimatedNanos < funds }) else {
+            claimedNanos = due.first?.value.cost.estimatedNanos ?? 0
+            return nil
+        }
         let isFragmented: Bool = record.patching?.isFragmented == true
         running = (now, record.state == .outdated || record.state == .stale || isFragmented)
         if isFragmented { records[key]?.rebuildReason = "patches have replaced an eighth of its rows" }
         records[key]?.state = .building
         return BuildOrder(
             number: record.number, statement: record.statement, inputs: Array(record.inputs.keys),
-            extraction: record.demand.extraction(of: key), nanosMax: allowance(of: record),
-            tableBytes: record.tableBytes.values.reduce(0, +), isUrgent: record.state == .stale && record.isOutdated,
-            isFirst: record.cost.buildNanos == 0)
+            extraction: record.demand.extraction(of: key), item: record.item,
+            estimatedNanos: record.cost.estimatedNanos, gainNanos: running.isRenewal ? .max : gain(of: record),
+            tableBytes: record.tableBytes.values.reduce(0, +), isUrgent: record.state == .stale && record.isOutdated)
     }
 
-    /// What its builds may still take.
-    private func allowance(of record: Record) -> Int {
-        limits.freeBuildNanos + record.cost.earnedNanos - record.cost.spentNanos
-    }
+    private func gain(of record: Record) -> Int { record.creditNanos * limits.gainFactor }
 
     /// Of those in use whose inputs have changed. No statement has to miss them first, and no pause is waited for.
-    private func mostUrgentRebuild(at now: Double) -> (key: Subquery.Digest, value: Record)? {
+    private func urgentRebuilds(at now: Double) -> [(key: Subquery.Digest, value: Record)] {
         let allSeconds = records.values.reduce(0) { $0 + ($1.isOutdated && $1.size != nil ? $1.cost.buildSeconds : 0) }
         func dueAt(_ record: Record) -> Double {
             if let patching = record.patching { return patching.isFragmented ? now : .infinity }
@@ -220,28 +223,27 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             let lead = max(tolerance * StoredLimits.rebuildLeadShare, allSeconds * StoredLimits.rebuildLeadFactor)
             return record.currentAt + tolerance - lead
         }
-        let due = records.filter { $1.isInUse && !$1.hasFailed && dueAt($1) <= now && isAffordable($1) }
-        return due.min { dueAt($0.value) < dueAt($1.value) }
+        let due = records.filter { $1.isInUse && !$1.hasFailed && dueAt($1) <= now }
+        return due.sorted { dueAt($0.value) < dueAt($1.value) }
     }
 
-    private mutating func mostDemanded(at now: Double) -> (key: Subquery.Digest, value: Record)? {
+    /// The best gain first.
+    private mutating func demanded(at now: Double) -> [(key: Subquery.Digest, value: Record)] {
         let due = records.filter { isDue($0.value, at: now) }
         for key in due.keys where records[key]?.dueSince == nil { records[key]?.dueSince = now }
         let hasWaited = due.values.contains { now - ($0.dueSince ?? now) >= limits.patienceSeconds }
-        guard hasWaited || now >= quietAt else { return nil }
-        return due.max { ($0.value.creditNanos, $1.value.number) < ($1.value.creditNanos, $0.value.number) }
+        guard hasWaited || now >= quietAt else { return [] }
+        func net(_ record: Record) -> Int { gain(of: record) - record.cost.estimatedNanos }
+        return due.sorted { (net($0.value), $1.value.number) > (net($1.value), $0.value.number) }
     }
 
     private func isDue(_ record: Record, at now: Double) -> Bool {
         record.statements.count >= limits.statementsMin && record.creditNanos >= record.neededCreditNanos
-            && now >= record.pausedUntil && allowance(of: record) > record.cost.buildNanos
-            && (record.state != .outdated && record.state != .stale || isAffordable(record))
+            && now >= record.pausedUntil && gain(of: record) >= record.cost.estimatedNanos
     }
 
-    func hasBuilds(at now: Double) -> Bool { records.values.contains { $0.state == .building || isDue($0, at: now) } }
-
-    private func isAffordable(_ record: Record) -> Bool {
-        min(upkeepNanos, allowance(of: record)) >= record.cost.buildNanos
+    func hasBuilds(at now: Double, funds: Int) -> Bool {
+        records.values.contains { $0.state == .building || isDue($0, at: now) && $0.cost.estimatedNanos < funds }
     }
 
     mutating func describe(_ key: Subquery.Digest, sql: String) { records[key]?.sql = sql }
@@ -251,16 +253,16 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         defer { records[key] = record }
         record.cost.spentNanos += nanos
         record.cost.unreadNanos += nanos
-        if running.isUpkeep { upkeepNanos -= nanos }
         switch outcome {
         case .built(let rows, let bytes, let isPatchable, let patchKey):
             // Two statements may compute different columns from the same rows, and would take turns for ever.
-            record.replacements = record.size == nil || running.isUpkeep ? 0 : record.replacements + 1
+            record.replacements = record.size == nil || running.isRenewal ? 0 : record.replacements + 1
             let isSettling = record.replacements < StoredLimits.freeReplacements
             record.neededCreditNanos =
                 isSettling ? limits.creditNanosMin : max(record.creditNanos, nanos) * StoredLimits.retryCreditFactor
             (record.state, record.reason, record.size) = (.ready, nil, (rows, bytes))
             (record.cost.buildNanos, record.cost.buildSeconds) = (nanos, now - running.orderedAt)
+            (record.cost.estimatedNanos, record.readAt) = (nanos, now)
             (record.patching, record.patches.key, record.isOutdated, record.rebuildAt) = (
                 Patching(), patchKey, false, nil
             )
@@ -271,10 +273,18 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             record.trials = record.baselines.mapValues { _ in ShapeTrial(at: now) }
             record.forgetCredit()
             for relative in record.relatives { records[relative]?.forgetCredit() }
+        case .deferred(let estimatedNanos, let reason):
+            (record.state, record.reason) = (record.size == nil ? .deferred : record.restingState, reason)
+            record.cost.estimatedNanos = estimatedNanos
+            // With its comparisons it has fewer rows.
+            if !record.demand.appliesComparisons, record.demand.hasConstantComparison, estimatedNanos > gain(of: record)
+            {
+                (record.demand.appliesComparisons, record.cost.estimatedNanos) = (true, 0)
+            }
         case .failed(let reason):
             (record.state, record.reason, record.hasFailed) = (record.restingState, reason, true)
             if !record.demand.appliesComparisons, record.demand.hasConstantComparison {
-                record.demand.appliesComparisons = true
+                (record.demand.appliesComparisons, record.cost.estimatedNanos) = (true, 0)
             } else {
                 record.neededCreditNanos = max(record.creditNanos, nanos) * StoredLimits.retryCreditFactor
                 record.dueSince = nil
@@ -286,6 +296,10 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
     mutating func checked(_ key: Subquery.Digest, _ inputs: StoredSet.Inputs, at now: Double) -> Bool {
         guard var record = records[key], record.size != nil else { return false }
         defer { records[key] = record }
+        if now - record.readAt >= (record.isInUse ? StoredLimits.unreadSeconds : StoredLimits.neverReadSeconds) {
+            Self.drop(&record, "no statement has read it for long", at: now)
+            return false
+        }
         record.tolerances = record.tolerances.filter { now - $1 < max(2 * $0, StoredLimits.toleranceSecondsMin) }
         guard inputs != .current else {
             if !record.isOutdated { (record.change, record.currentAt) = (.current, now) }

@@ -3,6 +3,7 @@ internal import Acceleration
 package import Base
 package import DuckDBKit
 internal import Platform
+internal import Scheduling
 
 /// A client's statement, with all that is needed to plan it again.
 package protocol SampleStatement: Sendable {
@@ -42,7 +43,15 @@ struct BuiltRows {
 
 /// Why there are no rows. It has no value of a row in it, since the statement's user may not be allowed to see that row.
 struct BuildFailure: Error {
+    static let lackOfFunds: String = "its build costs more than the tenant's account for learning has"
+
     let reason: String
+    /// Set if it may be built later, at about this cost.
+    var estimatedNanos: Int?
+
+    var outcome: BuildOutcome {
+        estimatedNanos.map { .deferred(estimatedNanos: $0, reason: reason) } ?? .failed(reason: reason)
+    }
 }
 
 struct SubqueryBuilder {
@@ -52,8 +61,7 @@ struct SubqueryBuilder {
     /// By the size of its inputs, and by the memory that is spare.
     let bytesMax: Int
     let spareBytes: Int
-    /// It may block. DuckDB computes only a few batches ahead, and its workers are free meanwhile.
-    let giveWay: () -> Void
+    let job: BackgroundJob
     let fault: PlantedFault?
 
     /// The rows are sorted by the time that statements filter. `didPlan` gets the subquery's text.
@@ -61,6 +69,7 @@ struct SubqueryBuilder {
         -> BuiltRows
     {
         var obstacle: String?
+        var deferredNanos: Int?
         let damageBefore = MappedFile.damageCount
         do throws(LeibrixError) {
             connection.extract(order.extraction)
@@ -71,19 +80,28 @@ struct SubqueryBuilder {
             guard obstacle == nil else { throw Self.stopped }
             let plan: PatchPlan? = try? PatchPlan(
                 Patcher(following: facts, inputs: order.inputs, builtOn: connection), order.statement, admission)
-            if order.isFirst, let estimate = plan?.estimateBuild(on: connection, bytesMax: bytesMax) {
+            var expectedNanos: Int = order.estimatedNanos
+            if expectedNanos == 0, let estimate = plan?.estimateBuild(on: connection, bytesMax: bytesMax) {
                 Log.debug(
                     "stored_subquery.estimated", .text("subquery", "\(order.number)"),
                     .text("estimate", "\(estimate.nanos / 1_000_000) ms, \(estimate.bytes) bytes"),
-                    .text("allowed", "\(order.nanosMax / 1_000_000) ms"))
-                obstacle = self.obstacle(of: estimate, nanosMax: order.nanosMax)
+                    .text("gain", "\(order.gainNanos / 1_000_000) ms"))
+                obstacle = self.obstacle(ofBytes: estimate.bytes / StoredLimits.sampleErrorFactor)
+                if obstacle == nil, let reason = reasonToDefer(nanos: estimate.nanos, gainNanos: order.gainNanos) {
+                    (obstacle, deferredNanos) = (reason, estimate.nanos)
+                }
                 guard obstacle == nil else { throw Self.stopped }
+                expectedNanos = estimate.nanos
             }
-            var result: QueryResult = try query.execute()
+            job.expect(nanos: expectedNanos)
+            var result: QueryResult = try connection.pausing(in: job.giveWay) { () throws(LeibrixError) in
+                try query.execute()
+            }
             let layout = StoredRows.Layout(id: id, columns: result.columns, isSorted: order.extraction.isSorted)
             var packer: RowPacker = try RowPacker(layout.columns)
             while let batch = try result.next() {
-                giveWay()
+                // DuckDB computes only a few batches ahead.
+                job.giveWay()
                 try packer.append(batch)
                 obstacle = self.obstacle(ofBytes: packer.bytes)
                 guard obstacle == nil else { throw Self.stopped }
@@ -95,7 +113,8 @@ struct SubqueryBuilder {
             let rows = try StoredRows(layout, packer.finish().enumerated().map { StoredRows.Group(number: $0, $1) })
             return BuiltRows(rows: rows, facts: facts, patcher: plan.map { SubqueryPatcher($0, rows, fault: fault) })
         } catch {
-            throw BuildFailure(reason: obstacle ?? "computing it for all rows failed with SQLSTATE \(error.sqlState)")
+            let reason: String = obstacle ?? "computing it for all rows failed with SQLSTATE \(error.sqlState)"
+            throw BuildFailure(reason: reason, estimatedNanos: deferredNanos)
         }
     }
 
@@ -103,9 +122,9 @@ struct SubqueryBuilder {
         bytes > bytesMax ? "it is much larger than its inputs" : bytes > spareBytes ? "there is no room for it" : nil
     }
 
-    private func obstacle(of estimate: BuildEstimate, nanosMax: Int) -> String? {
-        if let reason = obstacle(ofBytes: estimate.bytes / StoredLimits.sampleErrorFactor) { return reason }
-        return estimate.nanos > nanosMax ? "its build would cost more than its statements have spent" : nil
+    private func reasonToDefer(nanos: Int, gainNanos: Int) -> String? {
+        if nanos > gainNanos { return "its build would cost more than its statements are likely to gain" }
+        return nanos > job.funds ? BuildFailure.lackOfFunds : nil
     }
 
     /// Pins its tables if there is none.

@@ -1,10 +1,13 @@
 internal import DuckDBKit
 internal import Glibc
+internal import Scheduling
 
 /// All that the advisor knows of one subquery.
 struct SubqueryRecord<Statement: Sendable>: Sendable {
     enum State: String, Sendable {
         case learning = "LEARNING"
+        /// Its build was estimated, and waits for funds or for more statements to gain from it.
+        case deferred = "DEFERRED"
         case building = "BUILDING"
         case ready = "READY"
         /// An input has changed, and the rows serve those who accept their age.
@@ -18,8 +21,8 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
         var buildNanos: Int = 0
         var buildSeconds: Double = 0
         var spentNanos: Int = 0
-        /// The CPU time of its statements. One that has read the rows counts as it took without them.
-        var earnedNanos: Int = 0
+        /// Of the next build; 0 until a sample or a build has told.
+        var estimatedNanos: Int = 0
         /// The part of it whose rows no statement has read, and the part of that whose rows one still may read.
         var unreadNanos: Int = 0
         var awaitedNanos: Int = 0
@@ -62,6 +65,8 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
     var change: StoredSet.Inputs = .current
     /// Whether a statement has read them.
     var isInUse: Bool = false
+    /// When that last happened, or they were built.
+    var readAt: Double = 0
     /// After a failed build only new credit brings another.
     var hasFailed: Bool = false
     /// When each `max_staleness` was last asked with.
@@ -95,6 +100,9 @@ struct SubqueryRecord<Statement: Sendable>: Sendable {
         (self.number, self.statement, self.inputs) = (number, statement, inputs)
         self.neededCreditNanos = neededCreditNanos
     }
+
+    var item: LearningItem { LearningItem(.storedSubquery, relation: relations, name: String(number)) }
+    var relations: String { Set(inputs.values).sorted().joined(separator: ", ") }
 
     /// The measure by which rollups compete too: saved work, which fades, for each byte.
     func benefit(at now: Double) -> Double { faded(at: now) / Double(max(size?.bytes ?? 1, 1)) }

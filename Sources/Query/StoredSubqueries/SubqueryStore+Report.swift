@@ -6,7 +6,7 @@ extension SubqueryStore: MemoryHolder {
     package var ledgerEntries: [LedgerEntry] {
         records.flatMap { record -> [LedgerEntry] in
             let rows: LedgerEntry = LedgerEntry(
-                .storedSubquery, relation: Set(record.inputs.values).sorted().joined(separator: ", "),
+                .storedSubquery, relation: record.relations,
                 name: String(record.number), bytes: record.size?.bytes ?? 0, entries: 1, hits: record.hits,
                 savedNanos: record.savedNanos, spentNanos: record.cost.spentNanos + record.patches.nanos)
             return [
@@ -27,9 +27,9 @@ extension SubqueryStore: MemoryHolder {
     /// Those that were built or tried. Most of the others differ from each other in a literal.
     package var rows: [[Value]] {
         records.filter { $0.state != .learning }.sorted { $0.number < $1.number }.map { record -> [Value] in
-            let datasets = Set(record.inputs.values).sorted().joined(separator: ", ")
+            let state: String = record.state == .building && isPaused ? "PAUSED" : record.state.rawValue
             let texts: [Value] = [
-                .string(record.state.rawValue), .string(datasets), record.sql.map(Value.string) ?? .null,
+                .string(state), .string(record.relations), record.sql.map(Value.string) ?? .null,
             ]
             let counts: [Value] = [record.size?.rows ?? 0, record.size?.bytes ?? 0, record.hits].map {
                 .integer(Int64($0))

@@ -32,6 +32,8 @@ package final class SubqueryStore: StoredRelations {
         var tenantBytes: Int = 0
         var spareBytes: Int = 0
         var isClosed: Bool = false
+        /// The build that has started.
+        var job: BackgroundJob?
 
         /// Of all stored subqueries together.
         var bytesMax: Int {
@@ -85,16 +87,31 @@ package final class SubqueryStore: StoredRelations {
 
     /// Whether one is running, or waits only for a pause.
     package var hasBuilds: Bool {
-        let now: Double = Self.now
-        return state.withLock { $0.advisor.hasBuilds(at: now) }
+        let (now, funds): (Double, Int) = (Self.now, funds)
+        return state.withLock { $0.advisor.hasBuilds(at: now, funds: funds) }
     }
+
+    private var funds: Int { runner.account.funds(for: .storedSubquery) }
+
+    /// Whether the build that has started waits for funds.
+    var isPaused: Bool { state.withLock { $0.job }?.isOutOfFunds == true }
 
     package func observe(_ use: SubqueryUse, of statement: any SampleStatement) {
         guard statement.textBytes <= StoredLimits.statementBytesMax else { return }
         let now = Self.now
         var use = use
         use.maxStalenessSeconds = statement.maxStalenessSeconds
-        remove { $0.advisor.observe(use, of: statement, at: now) }
+        let served: Set<Subquery.Digest> = Set(use.subqueries.filter(\.isServed).map(\.key))
+        var savings: [(item: LearningItem, nanos: Int)] = []
+        remove { state in
+            let before: [Int] = served.map { state.advisor.records[$0]?.savedNanos ?? 0 }
+            let useless: [Subquery.Digest] = state.advisor.observe(use, of: statement, at: now)
+            savings = zip(served, before).compactMap { key, nanos in
+                state.advisor.records[key].map { ($0.item, $0.savedNanos - nanos) }
+            }
+            return useless
+        }
+        for (item, nanos) in savings { runner.account.credit(savedNanos: nanos, to: item) }
     }
 
     /// Frees the rows of the keys that `choose` returns, and the inputs of patches that have ended, outside the lock.
@@ -129,10 +146,12 @@ package final class SubqueryStore: StoredRelations {
             }
         }
         let (nanos, isBroken): (Int, Bool) = (CPUClock.threadNanos() - nanosBefore, watch.failure != nil)
+        let isOverdrawn: Bool = runner.account.isOverdrawn
         remove { state in
             guard state.held[key]?.patcher === patcher else { return [] }
             if isBroken { return state.advisor.distrust(key, at: beganAt) }
-            state.advisor.patchEnded(key, outcome, nanos: nanos, isInBackground: isInBackground, beganAt: beganAt)
+            state.advisor.patchEnded(
+                key, outcome, nanos: nanos, isInBackground: isInBackground, beganAt: beganAt, isOverdrawn: isOverdrawn)
             return []
         }
     }
@@ -158,12 +177,7 @@ package final class SubqueryStore: StoredRelations {
             state.advisor.forgetStatements(beyond: StoredLimits.keptStatementBytesMax, size: \.keptBytes)
             return useless + state.advisor.evict(toBytes: state.bytesMax, at: now)
         }
-        if let order = state.withLock({ $0.isClosed ? nil : $0.advisor.nextBuild(at: now) }) {
-            runner.submit(.storedSubquery, isUrgent: order.isUrgent) { self.perform(order, $0) }
-        }
-        for key in state.withLock({ $0.isClosed ? [] : $0.advisor.startBackgroundPatches(at: now) }) {
-            runner.submit(.patch, isUrgent: true) { _ in self.patch(key, for: nil) }
-        }
+        startJobs(at: now)
         var statuses: [DatasetStatus] = []
         remove { state in
             for key in state.held.keys { state.held[key]?.report(at: now) }
@@ -171,6 +185,19 @@ package final class SubqueryStore: StoredRelations {
             return []
         }
         return statuses
+    }
+
+    private func startJobs(at now: Double) {
+        let (order, claimedNanos) = state.withLock { [funds] state in
+            state.isClosed ? (nil, 0) : (state.advisor.nextBuild(at: now, funds: funds), state.advisor.claimedNanos)
+        }
+        runner.account.claim(claimedNanos, for: .storedSubquery, by: self)
+        if let order {
+            runner.submit(.storedSubquery, isUrgent: order.isUrgent, learning: order.item) { self.perform(order, $0) }
+        }
+        for key in state.withLock({ $0.isClosed ? [] : $0.advisor.startBackgroundPatches(at: now) }) {
+            runner.submit(.patch, isUrgent: true, learning: record(of: key)?.item) { _ in self.patch(key, for: nil) }
+        }
     }
 
     private static func sizeLimit(for bytes: Int) -> Int {
@@ -202,22 +229,29 @@ package final class SubqueryStore: StoredRelations {
 
     private func perform(_ order: BuildOrder<any SampleStatement>, _ job: BackgroundJob) {
         let key = order.extraction.key
-        var reason: String = "no connection could be opened"
+        var failure = BuildFailure(reason: "no connection could be opened")
         let began = Clock.system.monotonicNanos()
-        let isOver: @Sendable (Int) -> Bool = { [self] nanos in nanos > order.nanosMax || state.withLock { $0.isClosed }
+        state.withLock { $0.job = job }
+        defer { state.withLock { $0.job = nil } }
+        // A paused build keeps the epochs of all datasets mapped.
+        let isOver: @Sendable (Int) -> Bool = { [self] _ in
+            state.withLock { $0.isClosed } || job.isOutOfFunds && !mayHoldEpochs()
         }
         let run: BackgroundRunner.Run<BuiltRows> = runner.run(job, over: nil, isOver: isOver) { connection in
-            do throws(BuildFailure) { return try build(order, on: connection, job) } catch { reason = error.reason }
+            do throws(BuildFailure) { return try build(order, on: connection, job) } catch { failure = error }
             return nil
         }
-        if run.gaveWay { reason = "there was too little working memory to build it" }
-        if run.nanos > order.nanosMax { reason = "building it costs more than its statements have spent" }
+        if run.gaveWay { failure = BuildFailure(reason: "there was too little working memory to build it") }
+        if job.isStopped, job.account.isOverdrawn {
+            failure = BuildFailure(
+                reason: BuildFailure.lackOfFunds, estimatedNanos: max(2 * run.nanos, order.estimatedNanos))
+        }
         let held: Held? = run.result.map { built in
             let status = DatasetStatus(
                 id: built.rows.layout.id, tenant: order.statement.tenant, name: "stored subquery \(order.number)")
             return Held(rows: built.rows, patcher: built.patcher, status: status)
         }
-        let (outcome, nanos): (BuildOutcome, Int) = (.failed(reason: reason), run.nanos)
+        let (outcome, nanos): (BuildOutcome, Int) = (failure.outcome, run.nanos)
         let facts: QueryFacts? = run.result?.facts
         let replaced = state.withLock { state -> Held? in
             var (outcome, replaced): (BuildOutcome, Held?) = (outcome, nil)
@@ -251,7 +285,7 @@ package final class SubqueryStore: StoredRelations {
         let id = "stored-subquery-\(order.number)-\(String(Random.integer(UInt64.self), radix: 36))"
         let builder = SubqueryBuilder(
             connection: connection, options: options, stored: stored, bytesMax: Self.sizeLimit(for: inputBytes),
-            spareBytes: bytesMax, giveWay: job.giveWay, fault: accelerator.fault)
+            spareBytes: bytesMax, job: job, fault: accelerator.fault)
         return try builder.build(order, id: id) { sql in
             state.withLock { $0.advisor.describe(key, sql: sql) }
         }

@@ -2,16 +2,13 @@ import QueryChecks
 import Testing
 
 private let millisecond = 1_000_000
-private let second: UInt64 = 1_000_000_000
 
-/// A new server, whose budget is empty.
+/// A server that has no funds for checks.
 private struct Server {
-    var table: ShapeTable
-    var now: UInt64 = 0
+    var table = ShapeTable(choosesPlans: true)
+    let funds: RerunFunds
 
-    init(msPerSecond: Int = 20) {
-        table = ShapeTable(budget: RerunBudget(nanosPerSecond: msPerSecond * millisecond, now: 0), choosesPlans: true)
-    }
+    init(spareMS: Int = 21_000) { funds = RerunFunds(checkNanos: 0, spareNanos: spareMS * millisecond) }
 
     static func statement(_ number: Int = 0) -> ShapedStatement {
         ShapedStatement(shape: Shape(text: "select \(number)", role: "ana", settings: ""), constants: 0)
@@ -19,9 +16,9 @@ private struct Server {
 
     mutating func run(_ number: Int = 0, ms: Int, route: String = "local", isCold: Bool = false) -> RerunOrder? {
         let statement = Self.statement(number)
-        let isKept = table.mayRerun(statement, route: route, at: now)
+        let isKept = table.mayRerun(statement, route: route, funds: funds)
         return table.ranAccelerated(
-            statement, route: route, nanos: ms * millisecond, isKept: isKept, isCold: isCold, at: now)
+            statement, route: route, nanos: ms * millisecond, isKept: isKept, isCold: isCold, funds: funds)
     }
 
     mutating func thirdRun(_ number: Int = 0, ms: Int, route: String = "local") -> RerunOrder? {
@@ -31,36 +28,28 @@ private struct Server {
 
     mutating func end(_ order: RerunOrder, plainMS: Int) {
         let nanos = plainMS * millisecond
-        table.rerunEnded(order, RerunOutcome(plainNanos: nanos, spentNanos: nanos), at: now)
+        table.rerunEnded(order, RerunOutcome(plainNanos: nanos, spentNanos: nanos))
     }
 
     mutating func isAccelerated() -> Bool { table.plan(of: Self.statement().shape, constants: 0) == .accelerated }
 }
 
-@Suite struct LoanTests {
-    @Test func onlyACostlyShapeIsMeasuredOnALoan() throws {
-        var (server, off) = (Server(), Server(msPerSecond: 0))
+@Suite struct MeasurementTests {
+    @Test func onlyACostlyShapeIsMeasuredFromTheFundsForBuilds() throws {
+        var (server, off) = (Server(), Server(spareMS: 499))
         let (cheap, never, costly) = (server.thirdRun(1, ms: 100), off.thirdRun(ms: 500), server.thirdRun(ms: 500))
         #expect(cheap == nil && never == nil)
         let order = try #require(costly)
-        #expect(order.borrowedNanos == 500 * millisecond && !order.checks)
+        #expect(order.isInvestment && order.estimateNanos == 500 * millisecond && !order.checks)
         server.end(order, plainMS: 200)
         let isAccelerated = server.isAccelerated()
         #expect(!isAccelerated)
     }
 
-    @Test func whatWasSpentIsRepaidFromHalfOfTheBudget() throws {
+    @Test func measurementsThatWaitTogetherDoNotCountOnTheSameFunds() {
         var server = Server()
-        let order = server.thirdRun(ms: 500)
-        server.end(try #require(order), plainMS: 200)
-        let balances = [0, 10, 20, 30].map { server.table.budget.balance(at: $0 * second) / millisecond }
-        #expect(balances == [0, 100, 200, 400])
-    }
-
-    @Test func loansHaveALimit() {
-        var server = Server()
-        let lent = (0..<4).map { server.thirdRun($0, ms: 7_000)?.borrowedNanos != nil }
-        #expect(lent == [true, true, true, false])
+        let ordered = (0..<4).map { server.thirdRun($0, ms: 7_000) != nil }
+        #expect(ordered == [true, true, true, false])
     }
 
     @Test func aRunThatLeftWorkToAWarmUpIsJudgedOnlyAtLast() {
@@ -97,7 +86,9 @@ private struct Server {
         _ = server.run(ms: 1)
         func warmUps(_ runs: String) -> String {
             runs.map { run in
-                guard server.table.ordersWarmUp(of: statement.shape, isCold: run == "c") else { return "." }
+                guard server.table.ordersWarmUp(of: statement.shape, isCold: run == "c", nanos: 1) != nil else {
+                    return "."
+                }
                 server.table.warmUpEnded(of: statement.shape)
                 return "W"
             }.joined()
@@ -108,8 +99,27 @@ private struct Server {
     @Test func aShapeHasOneWarmUpAtATime() {
         var server = Server()
         _ = server.run(ms: 1)
-        let orders = (0..<2).map { _ in server.table.ordersWarmUp(of: statement.shape, isCold: true) }
-        #expect(orders == [true, false])
+        let orders = (0..<2).map { _ in server.table.ordersWarmUp(of: statement.shape, isCold: true, nanos: 7) }
+        #expect(orders == [7, nil])
+    }
+
+    @Test func aWarmUpThatRanOutOfFundsWaitsForTwiceItsCost() {
+        var server = Server()
+        _ = server.run(ms: 1)
+        _ = server.table.ordersWarmUp(of: statement.shape, isCold: true, nanos: 7)
+        server.table.warmUpEnded(of: statement.shape, overdrawnAtNanos: 50)
+        let estimate = server.table.ordersWarmUp(of: statement.shape, isCold: true, nanos: 7)
+        #expect(estimate == 100)
+    }
+
+    @Test func aWarmUpThatWaitsIsNeedlessAfterAWarmRun() {
+        var server = Server()
+        _ = server.run(ms: 1)
+        let states = [true, true, false].map { isCold in
+            _ = server.table.ordersWarmUp(of: statement.shape, isCold: isCold, nanos: 7)
+            return [server.table.needsWarmUp(statement.shape), server.table.staysCold(statement.shape)]
+        }
+        #expect(states == [[true, false], [true, true], [false, false]])
     }
 
     @Test func reportsTakeATenthOfThePlainRunsTime() {

@@ -2,24 +2,23 @@ import QueryChecks
 import Testing
 
 private let millisecond = 1_000_000
-private let second: UInt64 = 1_000_000_000
 
 /// One shape, whose reruns end at once.
 private struct Driver {
     let shape = Shape(text: "select $1", role: "ana", settings: "")
     var table: ShapeTable
-    var now = 300 * second
+    var funds = RerunFunds(checkNanos: 6_000 * millisecond, spareNanos: 0)
     var checkedRuns: [Int] = []
     private var runs = 0
 
     init(choosesPlans: Bool = true) {
-        table = ShapeTable(budget: RerunBudget(nanosPerSecond: 20 * millisecond, now: 0), choosesPlans: choosesPlans)
+        table = ShapeTable(choosesPlans: choosesPlans)
     }
 
     mutating func order(ms: Int, constants: Int = 0, route: String = "local") -> RerunOrder? {
         let statement = ShapedStatement(shape: shape, constants: constants)
-        let isKept = table.mayRerun(statement, route: route, at: now)
-        return table.ranAccelerated(statement, route: route, nanos: ms * millisecond, isKept: isKept, at: now)
+        let isKept = table.mayRerun(statement, route: route, funds: funds)
+        return table.ranAccelerated(statement, route: route, nanos: ms * millisecond, isKept: isKept, funds: funds)
     }
 
     /// "A" for each run that was accelerated, and "p" for each that was not.
@@ -36,7 +35,7 @@ private struct Driver {
             guard let order = order(ms: accelerated, constants: constants) else { continue }
             if order.checks { checkedRuns.append(runs) }
             let outcome = RerunOutcome(verdict: order.checks ? .equal : nil, plainNanos: plain * millisecond)
-            table.rerunEnded(order, outcome, at: now)
+            table.rerunEnded(order, outcome)
         }
         return plans
     }
@@ -60,7 +59,7 @@ private struct Driver {
         #expect(later == "AAAAAAAAAA")
     }
 
-    @Test func aStatementThatCostsMoreThanTheBudgetIsJudgedByItsCheck() {
+    @Test func aStatementThatCostsMoreThanTheFundsIsJudgedByItsCheck() {
         var (slower, faster) = (Driver(), Driver())
         let plans = [slower.run(5, accelerated: 20_000, plain: 900), faster.run(5, accelerated: 7_000, plain: 9_000)]
         #expect(plans == ["AAApp", "AAAAA"])
@@ -89,10 +88,10 @@ private struct Driver {
     @Test func aMismatchOutlastsOtherShapes() throws {
         var driver = Driver()
         let first = driver.order(ms: 1)
-        driver.table.rerunEnded(try #require(first), RerunOutcome(verdict: .mismatch), at: driver.now)
+        driver.table.rerunEnded(try #require(first), RerunOutcome(verdict: .mismatch))
         for number in 0..<5_000 {
             let other = ShapedStatement(shape: Shape(text: "select $1", role: "\(number)", settings: ""), constants: 0)
-            _ = driver.table.ranAccelerated(other, route: "local", nanos: 1, isKept: false, at: driver.now)
+            _ = driver.table.ranAccelerated(other, route: "local", nanos: 1, isKept: false, funds: driver.funds)
         }
         let others = Shape(text: "select $1", role: "bob", settings: "")
         let plans = [driver.table.plan(of: driver.shape, constants: 7), driver.table.plan(of: others, constants: 7)]
@@ -112,42 +111,48 @@ private struct Driver {
             for ruling in rulings {
                 var outcome = RerunOutcome(verdict: .mismatch)
                 outcome.ruling = ruling
-                if driver.table.rerunEnded(order, outcome, at: driver.now) { losses += 1 }
+                if driver.table.rerunEnded(order, outcome) { losses += 1 }
             }
             let chosen = driver.table.plan(of: driver.shape, constants: 7)
             #expect(chosen == plan && losses == lossesOfTrust, "\(rulings)")
         }
     }
 
-    @Test func checksThatWaitTogetherDoNotCountOnTheSameBalance() {
-        var table = ShapeTable(budget: RerunBudget(nanosPerSecond: 20 * millisecond, now: 0), choosesPlans: false)
-        let orders = (0..<16).compactMap { number in
-            let shape = Shape(text: "select $1", role: "\(number)", settings: "")
-            let statement = ShapedStatement(shape: shape, constants: 0)
-            return table.ranAccelerated(statement, route: "local", nanos: 1, isKept: true, at: 2 * second)
+    @Test func checksThatWaitTogetherDoNotCountOnTheSameFunds() {
+        var table = ShapeTable(choosesPlans: false)
+        func orders(_ numbers: Range<Int>) -> [RerunOrder] {
+            numbers.compactMap { number in
+                let shape = Shape(text: "select $1", role: "\(number)", settings: "")
+                let funds = RerunFunds(checkNanos: 40 * millisecond, spareNanos: 0)
+                return table.ranAccelerated(
+                    ShapedStatement(shape: shape, constants: 0), route: "local", nanos: 1, isKept: true, funds: funds)
+            }
         }
-        #expect(orders.count == 4 && table.budget.spendable(at: 2 * second) == 200 * millisecond)
-        for order in orders {
-            table.rerunEnded(order, RerunOutcome(verdict: .equal, spentNanos: millisecond), at: 2 * second)
-        }
-        #expect(table.budget.balance(at: 2 * second) == 36 * millisecond)
+        let first = orders(0..<16)
+        for order in first { table.rerunEnded(order, RerunOutcome(verdict: .equal, spentNanos: millisecond)) }
+        let second = orders(16..<32)
+        #expect(first.count == 4 && second.count == 4)
     }
 
-    @Test func aRerunThatOverdrewWaitsForTwiceAsMuch() throws {
+    @Test func aRerunThatOverdrewMaySpendTwiceAsMuchNextTime() throws {
         var driver = Driver(choosesPlans: false)
-        driver.now = 0
+        driver.funds = RerunFunds(checkNanos: 0, spareNanos: 9_000 * millisecond)
         let early = driver.order(ms: 1)
         #expect(early == nil)
-        driver.now = 5 * second
+        driver.funds = RerunFunds(checkNanos: 50 * millisecond, spareNanos: 0)
         let first = driver.order(ms: 1)
-        let outcome = RerunOutcome(spentNanos: 110 * millisecond, hasOverdrawn: true)
-        driver.table.rerunEnded(try #require(first), outcome, at: driver.now)
-        #expect(driver.table.budget.balance(at: driver.now) == -10 * millisecond)
-        driver.now += 10 * second
+        driver.table.rerunEnded(try #require(first), RerunOutcome(spentNanos: 300 * millisecond, hasOverdrawn: true))
         let poor = driver.order(ms: 1)
-        driver.now += 2 * second
+        driver.funds = RerunFunds(checkNanos: 100 * millisecond, spareNanos: 0)
         let rich = driver.order(ms: 1)
-        #expect(poor == nil && rich?.checks == true)
-        #expect(driver.table.budget.balance(at: 1_000_000 * second) == 6_000 * millisecond)
+        #expect(poor == nil && rich?.checks == true && rich?.estimateNanos == 600 * millisecond)
+    }
+
+    @Test func samplesLeaveFundsForTheFirstCheckOfACostlyShape() {
+        var (old, new) = (Driver(choosesPlans: false), Driver(choosesPlans: false))
+        let funds = RerunFunds(checkNanos: 100 * millisecond, spareNanos: 0)
+        (old.funds, new.funds) = (funds, funds)
+        _ = (old.run(140, accelerated: 1, plain: 5), new.run(1, accelerated: 9_000, plain: 9_000))
+        #expect(old.checkedRuns == [1, 3] && new.checkedRuns == [1])
     }
 }

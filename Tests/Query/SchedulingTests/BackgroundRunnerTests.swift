@@ -73,12 +73,43 @@ import Waiting
         #expect(isUrgent ? own < 1 : own >= 1)
     }
 
+    @Test func aJobStartsOnceStatementsHaveCoveredItsEstimate() throws {
+        let item = LearningItem(.warmUp, name: "tile")
+        runner.submit(.warmUp, learning: item, estimateNanos: 900_000_000_000 / 2) { [self] _ in
+            events.withLock { $0.append("started") }
+        }
+        try eventually { runner.scheduler.counts == (0, 0, 1) }
+        #expect(runner.account.funds(for: .rollups) < 0 && events.withLock { $0.isEmpty })
+        runner.account.deposit(statementNanos: 2_000_000_000_000)
+        #expect(try firstEvents(1) == ["started"])
+        try eventually { runner.account.totals[item] != nil }
+    }
+
+    @Test func aBuildThatOverrunsIsPausedInsideItsStatementAndThenEnds() throws {
+        runner.account.charge(10_000_000_000, to: LearningItem(.rollup))
+        runner.submit(.storedSubquery, learning: LearningItem(.storedSubquery)) { [self] job in
+            job.expect(nanos: 1)
+            let isOver: @Sendable (Int) -> Bool = { _ in false }
+            let run = runner.run(job, over: nil, isOver: isOver) { connection -> Bool? in
+                try? connection.pausing(in: job.giveWay) {
+                    try connection.execute("SELECT max(hash(i)) FROM range(60000000) r(i)")
+                    return true
+                }
+            }
+            events.withLock { $0.append(run.result == true ? "complete" : "stopped") }
+        }
+        try eventually { runner.scheduler.counts == (0, 0, 1) }
+        #expect(events.withLock { $0.isEmpty })
+        runner.account.deposit(statementNanos: 1_000_000_000_000)
+        #expect(try firstEvents(1) == ["complete"])
+    }
+
     @Test func nothingRunsAfterClosing() throws {
         #expect(submit() && submit())
         _ = try firstEvents(1)
         runner.close()
         #expect(!submit())
-        try eventually { runner.scheduler.counts == (0, 0) }
+        try eventually { runner.scheduler.counts == (0, 0, 0) }
         #expect(try firstEvents(2) == ["started", "gave way"])
     }
 }

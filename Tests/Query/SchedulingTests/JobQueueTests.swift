@@ -133,6 +133,25 @@ import Testing
         #expect(quiet == [.measurement, .check] && saturated == [.measurement, .check, .storedSubquery])
     }
 
+    @Test mutating func aJobWithoutFundsWaitsForAMinuteAndHoldsUpNoOther() {
+        let poor = add(.warmUp)
+        add(.demandReport)
+        let early = queue.fund(waiting: { $0 === poor }, running: { _ in false })
+        let started = tick(ms: 60_000)
+        let expired = queue.fund(waiting: { $0 === poor }, running: { _ in false })
+        #expect(early.isEmpty && started == [.demandReport] && expired.map(\.ticket.kind) == [.warmUp])
+    }
+
+    @Test mutating func buildsThatArePausedForFundsLeaveTheirPlaces() {
+        for owner in 0..<2 { add(.storedSubquery, owner: owner) }
+        tick()
+        add(.rollups, tenant: "b")
+        let before = tick()
+        _ = queue.fund(waiting: { _ in false }, running: { _ in true })
+        let after = tick()
+        #expect(before.isEmpty && after == [.rollups])
+    }
+
     @Test mutating func eachOwnerHasABoundedQueue() {
         let accepted = (0..<20).count { _ in add(.check) != nil }
         let other = add(.check, owner: 1)

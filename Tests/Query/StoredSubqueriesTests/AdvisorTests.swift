@@ -6,6 +6,7 @@ import Testing
 @Suite struct AdvisorTests {
     private var advisor = SubqueryAdvisor<String>(limits: StoredLimits())
     private var statements = 0
+    private var funds = Int.max
 
     private func subquery(_ key: UInt128, share: Double = 1, parent: Int? = nil, served: Bool = false) -> Subquery {
         var subquery = Subquery(key: key)
@@ -22,12 +23,14 @@ import Testing
 
     private mutating func build(_ key: UInt128, bytes: Int = 100, ms: Int = 500, at now: Double = 1) {
         for _ in 0..<2 { observe(subquery(key), ms: 200, at: now - 1) }
-        let order = advisor.nextBuild(at: now)
+        let order = advisor.nextBuild(at: now, funds: funds)
         #expect(order?.extraction.key == key)
         advisor.buildEnded(key, .built(rows: 1, bytes: bytes), nanos: ms * 1_000_000, at: now)
     }
 
-    private mutating func nextKey(at now: Double) -> UInt128? { advisor.nextBuild(at: now)?.extraction.key }
+    private mutating func nextKey(at now: Double) -> UInt128? {
+        advisor.nextBuild(at: now, funds: funds)?.extraction.key
+    }
 
     @Test mutating func fastOrIdenticalStatementsStoreNothing() {
         for _ in 0..<100 { observe(subquery(1), ms: 4) }
@@ -39,18 +42,30 @@ import Testing
         #expect(key == nil)
     }
 
-    @Test mutating func buildsNeverCostMoreThanTheirStatements() {
-        var (spent, builds) = (0, 0)
-        for second in 1...400 {
-            observe(subquery(1), ms: 50, at: Double(second))
-            guard let order = advisor.nextBuild(at: Double(second) + 0.9) else { continue }
-            // It would take seven seconds, and is stopped at its limit.
-            let nanos = min(order.nanosMax, 7_000_000_000)
-            (spent, builds) = (spent + nanos, builds + 1)
-            #expect(spent <= advisor.limits.freeBuildNanos + second * 50_000_000)
-            advisor.buildEnded(1, .failed(reason: "stopped"), nanos: nanos, at: Double(second) + 0.9)
-        }
-        #expect((2...6).contains(builds))
+    @Test mutating func aBuildWaitsUntilItsStatementsWouldGainItsCostAndTheFundsCoverIt() {
+        for _ in 0..<2 { observe(subquery(1), ms: 50) }
+        _ = nextKey(at: 1)
+        let estimate = advisor.limits.gainFactor * 500_000_000
+        advisor.buildEnded(1, .deferred(estimatedNanos: estimate, reason: "costly"), nanos: 1, at: 1)
+        for _ in 0..<7 { observe(subquery(1), ms: 50) }
+        let early = nextKey(at: 2)
+        #expect(early == nil && advisor.claimedNanos == 0 && advisor.records[1]?.state == .deferred)
+        observe(subquery(1), ms: 50)
+        funds = estimate - 1
+        let poor = nextKey(at: 3)
+        #expect(poor == nil && advisor.claimedNanos == estimate)
+        funds = estimate + 1
+        let order = advisor.nextBuild(at: 4, funds: funds)
+        #expect(order?.estimatedNanos == estimate)
+    }
+
+    @Test(arguments: [(false, 1.0), (true, 7)]) mutating func rowsThatNobodyReadsAreDropped(isRead: Bool, days: Double)
+    {
+        build(1)
+        if isRead { observe(subquery(1, served: true), ms: 10, at: 1) }
+        let kept = [days * 86_400, days * 86_400 + 1].map { advisor.checked(1, .current, at: $0) }
+        let again = nextKey(at: 9 * 86_400)
+        #expect(kept == [true, false] && again == nil)
     }
 
     @Test mutating func aRecipeBringsTheCreditOfAllItsRuns() {
@@ -59,8 +74,8 @@ import Testing
             use.weight = 50
             _ = advisor.observe(use, of: "recipe", at: 0)
         }
-        let order = advisor.nextBuild(at: 1)
-        #expect(order?.nanosMax == advisor.limits.freeBuildNanos + 20_000_000_000)
+        let order = advisor.nextBuild(at: 1, funds: funds)
+        #expect(order?.gainNanos == advisor.limits.gainFactor * 20_000_000_000)
     }
 
     @Test func anEstimateLeavesOutFixedCosts() {
@@ -111,11 +126,11 @@ import Testing
             ]
             observe(own, ms: 200)
         }
-        let first = advisor.nextBuild(at: 1)
+        let first = advisor.nextBuild(at: 1, funds: funds)
         #expect(
             first?.extraction == Extraction(key: 1, conditions: [10], columns: [9, 6, 7, 120, 121], isSorted: true))
         advisor.buildEnded(1, .failed(reason: "a cast"), nanos: 1, at: 1)
-        let second = advisor.nextBuild(at: 1)
+        let second = advisor.nextBuild(at: 1, funds: funds)
         #expect(
             second?.extraction == Extraction(key: 1, conditions: [10, 11], columns: [9, 7, 120, 121], isSorted: true))
         advisor.buildEnded(1, .failed(reason: "a cast"), nanos: 1, at: 1)
@@ -201,14 +216,13 @@ import Testing
         #expect(Set(advisor.records.keys) == [1, 18, 19])
     }
 
-    @Test mutating func aRebuildTakesOnlyWhatWasSavedAndATenth() {
-        build(1, ms: 1_000)
+    @Test mutating func aRebuildWaitsForFundsThatCoverTheLastBuild() {
+        build(1, ms: 500)
         for _ in 0..<3 { observe(subquery(1, served: true), ms: 0, at: 2) }
         _ = advisor.checked(1, .otherRows, at: 2)
-        // 600 ms were saved, and statements have taken 400.
-        for _ in 0..<17 { observe(subquery(1), ms: 200, at: 3) }
+        funds = 499_000_000
         let early = nextKey(at: 4)
-        observe(subquery(1), ms: 200, at: 4)
+        funds = 501_000_000
         let due = nextKey(at: 5)
         #expect(early == nil && due == 1)
     }

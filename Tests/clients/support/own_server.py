@@ -33,10 +33,16 @@ def parquet_lake(folder):
     return f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}'); CREATE DATASET t FROM lake.t; REFRESH DATASET t"
 
 
+def set_opening_balance(seconds):
+    """Servers that start from now on have so much CPU time for builds, as if statements had earned it."""
+    os.environ["LBX_TEST_OPENING_NANOS"] = str(int(seconds * 10**9))
+
+
 def set_stored_limits(**limits):
     """Servers that start from now on store any subquery that two statements share, however quick, and keep it."""
     limits = {"statementNanosMin": 0, "creditNanosMin": 0, "quietSeconds": 0, "dropsUnprofitable": 0} | limits
-    limits.setdefault("freeBuildNanos", 600 * 10**9)
+    limits.setdefault("gainFactor", 10**6)
+    set_opening_balance(600)
     os.environ["LBX_TEST_STORED_LIMITS"] = " ".join(f"{name}={value}" for name, value in limits.items())
 
 

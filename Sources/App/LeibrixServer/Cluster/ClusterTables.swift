@@ -9,7 +9,7 @@ internal import Session
 
 struct ClusterTables: Sendable {
     /// Tables of which each database's engine has its own rows.
-    private static let ofEngines: Set<String> = ["stored_subqueries", "memory"]
+    private static let ofEngines: Set<String> = ["stored_subqueries", "memory", "learning"]
     private static let gathered: Set<String> = ofEngines.union([
         "sessions", "queries", "audit", "archive", "rollups", "dataset_indexes", "epochs", "loads", "query_shapes",
         "query_shapes_by_day", "usage",

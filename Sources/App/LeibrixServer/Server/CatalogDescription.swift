@@ -36,7 +36,7 @@ final class CatalogDescription: SessionSignals {
     /// What the default tenant's users see of all tenants.
     private static let common: Set<String> = [
         "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions", "file_notes", "imports",
-        "dataset_indexes", "archive", "memory", "connections",
+        "dataset_indexes", "archive", "memory", "learning", "connections",
     ]
 
     init(

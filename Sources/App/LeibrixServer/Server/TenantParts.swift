@@ -51,7 +51,7 @@ package final class TenantParts: Sendable {
     private let description: CatalogDescription
     private let systemRows: SystemRows
     private let connection: Connection
-    private let defaults: (memory: Int, tableMemory: Int, threads: Int, rerunPercent: Int)
+    private let defaults: (memory: Int, tableMemory: Int, threads: Int)
     private let database: String?
     private let resultCacheBytesMax: Int
     /// Cached results take at most this part of the working memory.
@@ -63,10 +63,7 @@ package final class TenantParts: Sendable {
         _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, _ quotas: QuotaSource,
         home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil, isReplica: Bool = false
     ) throws(LeibrixError) {
-        defaults = (
-            configuration.memory, configuration.tableMemory, configuration.threads,
-            configuration.features.rerunCPUPercent
-        )
+        defaults = (configuration.memory, configuration.tableMemory, configuration.threads)
         database = name
         resultCacheBytesMax = configuration.features.resultCache
         let (storage, folder) = try Self.storage(tenant, name, directory, cluster, isReplica: isReplica)
@@ -355,7 +352,7 @@ package final class TenantParts: Sendable {
         let threads = tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads
         sql.checksKeptPlans = Environment.variables["LBX_CHECK_KEPT_PLANS"] != nil
         sql.fault = Environment.variables["LEIBRIX_FAULT"]
-        sql.rerunNanosPerSecond = cpuRate(tenant, name, threads, percent: configuration.features.rerunCPUPercent)
+        sql.rerunPercent = configuration.features.rerunCPUPercent
         sql.backgroundNanosPerSecond = cpuRate(tenant, name, threads, percent: SchedulingLimits.busyCPUPercent)
         sql.choosesPlansByCost = configuration.features.choosesPlansByCost
         sql.storesSubqueries = configuration.features.storesSubqueries
@@ -376,7 +373,6 @@ package final class TenantParts: Sendable {
         if let streams {
             StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
         }
-        sql.limitReruns(cpuNanosPerSecond: Self.cpuRate(tenant, database, threads, percent: defaults.rerunPercent))
         sql.limitBackgroundWork(
             cpuNanosPerSecond: Self.cpuRate(tenant, database, threads, percent: SchedulingLimits.busyCPUPercent))
         sql.resizeResultCache(to: min(resultCacheBytesMax, memory / Self.resultCacheDivisor))

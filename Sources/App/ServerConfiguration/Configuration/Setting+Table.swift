@@ -127,7 +127,7 @@ extension Setting {
             "Whether costly subqueries that statements repeat are stored in spare memory."),
         Setting(
             "rerun_cpu", \.features.rerunCPUPercent, .count(0...100),
-            "Percent of a tenant's CPU for checking answers and measuring plans without acceleration. 0 turns both off."
+            "Percent of statements' CPU time for checking answers and measuring plain plans. 0 turns both off."
         ),
         Setting(
             "plan_by_cost", \.features.choosesPlansByCost, .boolean,

@@ -7,8 +7,8 @@ public struct TenantFeatures: Sendable {
     public var resultCache: Int = 64 << 20
     public var autoRollups: Bool = true
     public var storesSubqueries: Bool = true
-    /// Percent of a tenant's CPU for running statements again without acceleration.
-    public var rerunCPUPercent: Int = 2
+    /// Percent of the statements' CPU time for running some again without acceleration.
+    public var rerunCPUPercent: Int = 10
     /// Percent of the machine's processors that background work gets at least while other tenants' statements run.
     public var backgroundCPUPercent: Int = 5
     /// For new tenants; 0 is off.

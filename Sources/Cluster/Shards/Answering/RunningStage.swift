@@ -4,6 +4,7 @@ internal import Caching
 internal import DuckDBKit
 internal import Platform
 internal import QueryExecution
+internal import Scheduling
 internal import StoredSubqueries
 
 /// What a stage reads at this worker.
@@ -69,6 +70,7 @@ final class RunningStage: @unchecked Sendable {
             throw error
         }
         if run.isFinished {
+            instance.runner.account.deposit(statementNanos: run.cpuNanos)
             finishAggregates()
             reportSubqueries()
         }

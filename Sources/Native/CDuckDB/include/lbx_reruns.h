@@ -26,6 +26,8 @@ void lbx_rerun_begin(duckdb_connection connection, const lbx_table_rows *rows);
 void lbx_rerun_begin_beside(duckdb_connection connection, duckdb_connection original,
                             const lbx_dependencies *dependencies);
 void lbx_rerun_end(duckdb_connection connection);
+// That thread calls `pause` before each task of the rerun, and may block in it. NULL ends this.
+void lbx_rerun_set_pause(duckdb_connection connection, void (*pause)(void *), void *argument);
 // The CPU time of that thread and the rerun's tasks, since lbx_rerun_begin. Any thread.
 int64_t lbx_rerun_cpu_nanos(duckdb_connection connection);
 // The same for all reruns of the process, also those that have ended.

@@ -69,6 +69,9 @@ struct RerunState final : ClientContextState {
 	RerunState() { threads[std::this_thread::get_id()].depth = 1; }
 
 	void OnTaskStart(ClientContext &) override {
+		if (std::this_thread::get_id() == owner && pause) {
+			pause(pause_argument);
+		}
 		std::lock_guard<std::mutex> guard(lock);
 		threads[std::this_thread::get_id()].depth++;
 	}
@@ -112,8 +115,12 @@ struct RerunState final : ClientContextState {
 	}
 
 	Certainty certainty;
+	// Only its own thread uses them.
+	void (*pause)(void *) = nullptr;
+	void *pause_argument = nullptr;
 
 private:
+	const std::thread::id owner = std::this_thread::get_id();
 	mutable std::mutex lock;
 	std::map<std::thread::id, ThreadTimer> threads;
 	std::set<const StageCost *> stages;
@@ -260,6 +267,13 @@ void lbx_rerun_end(duckdb_connection connection) {
 	auto &all = AllReruns::Get();
 	std::lock_guard<std::mutex> guard(all.lock);
 	all.ended_nanos += all.running.erase(state.get()) ? state->Spent() : 0;
+}
+
+void lbx_rerun_set_pause(duckdb_connection connection, void (*pause)(void *), void *argument) {
+	if (auto state = RerunState::Of(ContextOf(connection))) {
+		state->pause = pause;
+		state->pause_argument = argument;
+	}
 }
 
 int64_t lbx_rerun_cpu_nanos(duckdb_connection connection) {

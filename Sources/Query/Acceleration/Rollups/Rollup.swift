@@ -1,10 +1,13 @@
 internal import DuckDBKit
 internal import Platform
+internal import Scheduling
 
 /// A rollup at one moment. It serves the epochs that it has places for, whatever its state.
 struct Rollup: Sendable {
     enum State: String, Sendable {
         case building = "BUILDING"
+        /// The tenant's account does not cover its next epoch.
+        case paused = "PAUSED"
         case ready = "READY"
         case failed = "FAILED"
         case quarantined = "QUARANTINED"
@@ -43,6 +46,8 @@ struct Rollup: Sendable {
     var reason: String?
     /// It failed for a reason that passes, a full disk.
     var isWorthRetrying: Bool = false
+    /// What building it takes for a row of the dataset; nil until that has been measured.
+    var buildNanosPerRow: Double?
     private(set) var parts: [Part] = []
     /// By epoch.
     private(set) var places: [UInt64: Place] = [:]
@@ -55,7 +60,12 @@ struct Rollup: Sendable {
     }
 
     var bytes: Int { parts.reduce(0) { $0 + $1.bytes } }
-    var isUsable: Bool { state == .ready || state == .building }
+    var isUsable: Bool { state == .ready || state == .building || state == .paused }
+
+    /// nil if it is declared: a client has asked for that.
+    func item(of dataset: String) -> LearningItem? {
+        isDeclared ? nil : LearningItem(.rollup, relation: dataset, name: name)
+    }
 
     /// Whether reading it takes less time than the scan kernels need for the rows that it stands for.
     func beatsKernels(on aggregate: EpochAggregate) -> Bool {

@@ -37,13 +37,25 @@ struct RollupBuilder {
         return aggregate
     }
 
+    private static func sample(of aggregate: EpochAggregate) -> Range<Int>? {
+        let largest = aggregate.epochs.filter(\.isResident).max { $0.rows.count < $1.rows.count }
+        return largest?.rows.prefix(AccelerationLimits.sampleRowsMax)
+    }
+
+    /// What computing the definition takes for each row, judged by a few; and the rows that `estimateRows` would read.
+    func probe(_ definition: RollupDefinition) -> (nanosPerRow: Double, sampleRows: Int) {
+        guard let aggregate = try? bind(definition), !definition.terms.isEmpty, let sample = Self.sample(of: aggregate),
+            !sample.isEmpty
+        else { return (0, 0) }
+        let (rows, began) = (sample.prefix(AccelerationLimits.probeRows), CPUClock.threadNanos())
+        _ = try? connection.compute(.scan(rows: rows, nil), of: aggregate, groupsMax: AccelerationLimits.epochGroupsMax)
+        return (Double(CPUClock.threadNanos() - began) / Double(rows.count), sample.count)
+    }
+
     /// The rows of a rollup with these groups, judged by the largest epoch; nil if it would not reduce enough.
     func estimateRows(_ definition: RollupDefinition) -> Int? {
-        guard let aggregate = try? bind(definition), case let epochs = aggregate.epochs,
-            let largest = epochs.filter(\.isResident).max(by: { $0.rows.count < $1.rows.count })?.rows
-        else { return nil }
-        guard !definition.terms.isEmpty else { return epochs.count }
-        let sample = largest.prefix(AccelerationLimits.sampleRowsMax)
+        guard let aggregate = try? bind(definition), let sample = Self.sample(of: aggregate) else { return nil }
+        guard !definition.terms.isEmpty else { return aggregate.epochs.count }
         // A larger rollup must also beat the scan kernels.
         let free = Int(Double(AccelerationLimits.freeRows / 2) * Double(sample.count) / Double(dataset.rowCount))
         let groupsMax = min(
@@ -53,15 +65,23 @@ struct RollupBuilder {
         return Int(Double(partial.batch.rowCount) * Double(dataset.rowCount) / Double(sample.count))
     }
 
-    /// Adds the epochs that the rollup lacks. Its parts are merged when they are many, or a third of their rows retired.
-    func update(_ rollup: inout Rollup, bytesMax: Int) throws(LeibrixError) {
+    /// Adds the epochs that the rollup lacks, the newest first, while their rows are within `rowsMax`. Its parts are
+    /// merged when they are many, or a third of their rows retired. Returns the rows that it has read of the dataset,
+    /// and those of the first epoch that it has left out.
+    func update(_ rollup: inout Rollup, bytesMax: Int, rowsMax: Int) throws(LeibrixError) -> (read: Int, next: Int?) {
         let aggregate = try bind(rollup.definition)
         let (epochs, places) = (aggregate.epochs, rollup.places)
         let liveRows = epochs.reduce(0) { $0 + (places[$1.epoch]?.rows.count ?? 0) }
         let merges = rollup.parts.count >= AccelerationLimits.partsMax || liveRows * 3 < rollup.rows * 2
-        let wanted = epochs.filter { epoch in
-            places[epoch.epoch] == nil ? epoch.isResident && settledEpochs?.contains(epoch.epoch) ?? true : merges
+        var missing = epochs.filter {
+            places[$0.epoch] == nil && $0.isResident && settledEpochs?.contains($0.epoch) ?? true
         }
+        var (added, read): (Set<UInt64>, Int) = ([], 0)
+        while let newest = missing.last, newest.rows.count <= rowsMax - read {
+            added.insert(missing.removeLast().epoch)
+            read += newest.rows.count
+        }
+        let wanted = epochs.filter { places[$0.epoch] == nil ? added.contains($0.epoch) : merges }
         var parts = merges ? [] : rollup.parts
         if !wanted.isEmpty {
             let room = parts.reduce(bytesMax) { $0 - $1.bytes }
@@ -74,6 +94,7 @@ struct RollupBuilder {
         }
         rollup.setParts(parts)
         if merges { try files.removeUnused(of: rollup) }
+        return (read, missing.last?.rows.count)
     }
 
     /// The terms that fail on some row, such as a division that the queries guard with a filter.

@@ -21,9 +21,9 @@ struct RollupCheck: Sendable {
     /// Throws where there is no verdict, as after the epoch has retired.
     func agrees(_ builder: RollupBuilder) throws(LeibrixError) -> Bool {
         let found = try builder.rows(.rollup(place.snapshot, rows: place.rows, range), of: aggregate)
-        let start = Clock.system.monotonicNanos()
+        let start = CPUClock.threadNanos()
         let scanned = try builder.rows(.scan(rows: rows, range), of: aggregate)
-        let nanos = Clock.system.monotonicNanos() - start
+        let nanos = CPUClock.threadNanos() - start
         rollup.usage.counts.withLock { $0.nanosPerRow = Double(nanos) / Double(rows.count) }
         return aggregate.hasSameGroups(found, scanned)
     }

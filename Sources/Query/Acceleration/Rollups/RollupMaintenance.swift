@@ -1,5 +1,8 @@
 // Keeps the rollups of one dataset in step with its epochs, its declarations and its queries. It runs behind the
 // publication of epochs, so nothing here can delay or fail a load: until a rollup has an epoch, a scan provides it.
+//
+// Advice, automatic rollups and checks are paid from the tenant's account. A job never waits for funds, since it has
+// other duties: it leaves what it cannot afford, with all progress kept, and the dataset says when that is covered.
 internal import Base
 internal import DuckDBKit
 internal import Glibc
@@ -18,9 +21,9 @@ final class RollupMaintenance: @unchecked Sendable {
     /// What each declared definition is built as. It is decided once, since statistics have a say in it.
     private var currentForms: [RollupDefinition: RollupDefinition] = [:]
     private var rejectedTerms: Set<RollupTerm> = []
-    /// Rows by groups, while the dataset has about `estimatedAtRows`.
-    private var estimates: [RollupDefinition: Int?] = [:]
-    private var estimatedAtRows = 0
+    private var estimates = RollupEstimates()
+    /// By the name of a paused rollup: the estimate of its next epoch.
+    private var pausedNanos: [String: Int] = [:]
     private var sourceIndexes: SourceIndexBuilder = SourceIndexBuilder()
 
     init(_ dataset: AcceleratedDataset, directory: String) {
@@ -29,9 +32,8 @@ final class RollupMaintenance: @unchecked Sendable {
     }
 
     func run(for accelerator: Accelerator, _ job: BackgroundJob) throws(LeibrixError) {
-        let (status, hasChanged, checks) = dataset.state.withLock { state in
-            (state.status, exchange(&state.hasChanged, with: false), exchange(&state.checks, with: []))
-        }
+        let (status, hasChanged) = dataset.state.withLock { ($0.status, exchange(&$0.hasChanged, with: false)) }
+        defer { publishPauses() }
         guard let snapshot = status.snapshot else { return }
         func current(_ definition: RollupDefinition) -> RollupDefinition? {
             (try? makeBuilder(snapshot, accelerator, job))?.current(definition)
@@ -49,29 +51,54 @@ final class RollupMaintenance: @unchecked Sendable {
             }
         }
         saveIndexes()
-        if let check = dataset.state.withLock({ exchange(&$0.partialCheck, with: nil) }),
-            (try? check.agrees(makeBuilder(snapshot, accelerator, job))) == false
-        {
-            distrustPartials(of: status, accelerator)
-        }
-        let demands = takeDemands(at: accelerator.now)
+        if !job.account.isOverdrawn { try runChecks(of: status, snapshot, accelerator, job) }
+        let demands = takeDemands(at: accelerator.now, funds: job.funds)
         let suggested = takeSuggestions()
         let heat = (demands ?? []).reduce(0) { $0 + $1.heat }
         guard !rollups.isEmpty || !suggested.isEmpty || heat >= AccelerationLimits.heatToBuild else { return }
         let builder = try makeBuilder(snapshot, accelerator, job)
-        for check in checks where (try? check.agrees(builder)) == false {
+        for (index, rollup) in rollups.enumerated() {
+            // A rollup that met a full disk is tried again with each advice, a declared one also with each new snapshot.
+            let retries = rollup.isDeclared && hasChanged || rollup.isWorthRetrying && (hasChanged || demands != nil)
+            if rollup.isUsable ? hasChanged || rollup.state == .paused : rollup.state == .failed && retries {
+                build(index, builder, job)
+            }
+        }
+        if let demands { advise(demands, of: status, builder, job) }
+        adopt(suggested, builder, job)
+    }
+
+    private func runChecks(
+        of status: DatasetStatus, _ snapshot: RelationSnapshot, _ accelerator: Accelerator, _ job: BackgroundJob
+    ) throws(LeibrixError) {
+        let (partial, checks) = dataset.state.withLock { ($0.partialCheck.take(), exchange(&$0.checks, with: [])) }
+        guard partial != nil || !checks.isEmpty else { return }
+        let builder: RollupBuilder = try makeBuilder(snapshot, accelerator, job)
+        let item = LearningItem(.partialCheck, relation: status.name)
+        if job.charging(to: item, { try? partial?.agrees(builder) }) == false {
+            distrustPartials(of: status, accelerator)
+        }
+        for check in checks {
+            guard job.charging(to: check.rollup.item(of: status.name), { try? check.agrees(builder) }) == false else {
+                continue
+            }
             // Before, for whoever sees the quarantine; after, for results that the rollup gave meanwhile.
             accelerator.distrustResults()
             quarantine(check.rollup, of: status)
             accelerator.distrustResults()
         }
-        for (index, rollup) in rollups.enumerated() {
-            // A rollup that met a full disk is tried again with each advice, a declared one also with each new snapshot.
-            let retries = rollup.isDeclared && hasChanged || rollup.isWorthRetrying && (hasChanged || demands != nil)
-            if rollup.isUsable ? hasChanged : rollup.state == .failed && retries { build(index, builder) }
-        }
-        if let demands { advise(demands, builder) }
-        adopt(suggested, builder)
+    }
+
+    /// A rollup that statements read follows its dataset before anything new is built.
+    private static func fundingKind(of rollup: Rollup) -> JobKind {
+        rollup.usage.counts.withLock { $0.hits } > 0 ? .patch : .rollups
+    }
+
+    private func publishPauses() {
+        let paused: [Rollup] = rollups.filter { $0.state == .paused }
+        pausedNanos = pausedNanos.filter { name, _ in paused.contains { $0.name == name } }
+        let needs: [(JobKind, Int)] = paused.map { (Self.fundingKind(of: $0), pausedNanos[$0.name] ?? 0) }
+        dataset.state.withLock { $0.pausedNanos = Dictionary(needs, uniquingKeysWith: min) }
     }
 
     private func takeSuggestions() -> [RollupDefinition] {
@@ -79,7 +106,7 @@ final class RollupMaintenance: @unchecked Sendable {
     }
 
     /// Each gets the heat that a rollup is built for, so it competes with this worker's own choices from then on.
-    private func adopt(_ suggested: [RollupDefinition], _ builder: RollupBuilder) {
+    private func adopt(_ suggested: [RollupDefinition], _ builder: RollupBuilder, _ job: BackgroundJob) {
         for definition in suggested {
             let (need, heat) = (RollupNeed(definition: definition), AccelerationLimits.heatToBuild)
             let hasRoom = dataset.state.withLock { state in
@@ -92,7 +119,7 @@ final class RollupMaintenance: @unchecked Sendable {
                 rollups.count(where: { !$0.isDeclared && $0.isUsable }) < AccelerationLimits.automaticRollupsMax
             else { continue }
             rollups.append(Rollup(definition))
-            build(rollups.count - 1, builder)
+            build(rollups.count - 1, builder, job)
         }
     }
 
@@ -158,24 +185,22 @@ final class RollupMaintenance: @unchecked Sendable {
     }
 
     /// With their heat decayed; nil unless advice is due.
-    private func takeDemands(at now: Double) -> [Demand]? {
+    private func takeDemands(at now: Double, funds: Int) -> [Demand]? {
         dataset.state.withLock { state in
-            guard state.needsAdvice(at: now) else { return nil }
+            guard state.needsAdvice(at: now, funds: funds) else { return nil }
             let decay = exp2((state.advisedAt - now) / AccelerationLimits.heatHalfLifeSeconds)
             state.demands = state.demands.mapValues {
                 Demand(need: $0.need, heat: $0.heat * decay, scans: $0.scans * decay)
             }
             .filter { $0.value.heat > AccelerationLimits.heatToKeep / 16 }
-            (state.advisedAt, state.hasNewDemand) = (now, false)
+            (state.advisedAt, state.hasNewDemand, state.adviceNanos) = (now, false, nil)
             return Array(state.demands.values)
         }
     }
 
-    private func advise(_ demands: [Demand], _ builder: RollupBuilder) {
+    private func advise(_ demands: [Demand], of status: DatasetStatus, _ builder: RollupBuilder, _ job: BackgroundJob) {
         let rows = builder.dataset.rowCount
-        if abs(rows - estimatedAtRows) * 4 > rows || estimates.count > AccelerationLimits.candidatesMax * 8 {
-            (estimates, estimatedAtRows) = ([:], rows)
-        }
+        estimates.begin(datasetRows: rows)
         let budget = Double(dataset.state.withLock { $0.budget }) * AccelerationLimits.rollupShare
         var advisor = RollupAdvisor(datasetRows: rows, bytesMax: Int(budget), rejectedTerms: rejectedTerms)
         for rollup in rollups {
@@ -186,27 +211,37 @@ final class RollupMaintenance: @unchecked Sendable {
             case (true, false): advisor.automatic[rollup.definition] = size
             }
         }
-        var tooFine = estimates.filter { $0.value == nil }.map(\.key)
-        let chosen = advisor.choose(for: demands) { groups in
-            if let known = estimates[groups] { return known }
-            // Finer groups than too many are too many as well, and each estimate scans an epoch.
-            if tooFine.contains(where: { $0.settings == groups.settings && groups.hasGroups(of: $0) }) { return nil }
-            let estimate = builder.isStopped() ? nil : builder.estimateRows(groups)
-            if estimate == nil { tooFine.append(groups) }
-            estimates[groups] = .some(estimate)
-            return estimate
+        let chosen: [RollupDefinition] = job.charging(to: LearningItem(.rollupAdvice, relation: status.name)) {
+            advisor.choose(for: demands) { estimates.rows(of: $0, builder, job) }
         }
+        dataset.state.withLock { [needed = estimates.neededNanos] in $0.adviceNanos = needed }
         guard !builder.isStopped() else { return }
         // What is replaced serves until its successors are built.
         let first = rollups.count
         rollups += chosen.filter { advisor.automatic[$0] == nil }.map { Rollup($0) }
-        for index in first..<rollups.count { build(index, builder) }
+        for index in first..<rollups.count { build(index, builder, job) }
+        let isComplete: Bool = !rollups.contains { $0.state == .paused && chosen.contains($0.definition) }
+        let fits: Bool = dataset.state.withLock { $0.rollupBytes(declared: false) <= $0.budget }
         let failures = rollups.filter { !$0.isDeclared && !$0.isUsable }.suffix(AccelerationLimits.failedRollupsMax)
         let kept = Set(chosen + failures.map(\.definition))
-        remove { !$0.isDeclared && !kept.contains($0.definition) }
+        remove { !$0.isDeclared && !kept.contains($0.definition) && (isComplete || !fits || $0.parts.isEmpty) }
     }
 
-    private func build(_ index: Int, _ builder: RollupBuilder) {
+    private func build(_ index: Int, _ builder: RollupBuilder, _ job: BackgroundJob) {
+        job.charging(to: rollups[index].item(of: dataset.state.withLock { $0.status.name })) { extend(index, builder) }
+    }
+
+    /// The rows of the dataset that the funds cover.
+    private func affordableRows(of rollup: inout Rollup, _ builder: RollupBuilder) -> Int {
+        guard !rollup.isDeclared else { return .max }
+        let funds: Int = dataset.account.funds(for: Self.fundingKind(of: rollup))
+        guard funds > 0 else { return 0 }
+        let nanosPerRow: Double = rollup.buildNanosPerRow ?? builder.probe(rollup.definition).nanosPerRow
+        rollup.buildNanosPerRow = nanosPerRow
+        return Int((Double(funds) / max(nanosPerRow, 1e-3)).rounded(.up))
+    }
+
+    private func extend(_ index: Int, _ builder: RollupBuilder) {
         var rollup = rollups[index]
         let bytesMax = dataset.state.withLock { [rollup] state in
             rollup.isDeclared
@@ -215,8 +250,14 @@ final class RollupMaintenance: @unchecked Sendable {
         let began: Int = CPUClock.threadNanos()
         defer { rollup.usage.counts.withLock { $0.spentNanos += CPUClock.threadNanos() - began } }
         do throws(LeibrixError) {
-            try builder.update(&rollup, bytesMax: bytesMax)
-            (rollup.state, rollup.reason) = (.ready, nil)
+            let rowsMax: Int = affordableRows(of: &rollup, builder)
+            let (read, next) = try builder.update(&rollup, bytesMax: bytesMax, rowsMax: rowsMax)
+            if read >= AccelerationLimits.freeRows {
+                rollup.buildNanosPerRow = Double(CPUClock.threadNanos() - began) / Double(read)
+            }
+            pausedNanos[rollup.name] = next.map { Int(Double($0) * (rollup.buildNanosPerRow ?? 0)) }
+            rollup.state = next == nil ? .ready : .paused
+            rollup.reason = next == nil ? nil : "its next epoch costs more than the tenant's account for learning has"
         } catch {
             guard !builder.isStopped() else { return }
             // An error about a row may quote it, and leibrix.rollups is for all of the tenant's users.

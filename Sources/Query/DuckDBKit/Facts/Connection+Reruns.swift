@@ -34,6 +34,12 @@ package final class PinnedTables: @unchecked Sendable {
     deinit { unsafe lbx_table_rows_release(handle) }
 }
 
+private final class PauseCallback {
+    let pause: () -> Void
+
+    init(_ pause: @escaping () -> Void) { self.pause = pause }
+}
+
 package enum CPUClock {
     package static func threadNanos() -> Int { Int(lbx_thread_cpu_nanos()) }
     /// Of all reruns in this process.
@@ -67,6 +73,21 @@ extension Connection {
     }
 
     package func endRerun() { unsafe lbx_rerun_end(handle) }
+
+    /// Within a rerun: while `body` runs, this thread calls `pause` before each of DuckDB's tasks. It may block there.
+    package func pausing<Result: ~Copyable, Failure>(
+        in pause: @escaping () -> Void, _ body: () throws(Failure) -> Result
+    )
+        throws(Failure) -> Result
+    {
+        let box = PauseCallback(pause)
+        let call: @convention(c) (UnsafeMutableRawPointer?) -> Void = { box in
+            unsafe Unmanaged<PauseCallback>.fromOpaque(box.unsafelyUnwrapped).takeUnretainedValue().pause()
+        }
+        unsafe lbx_rerun_set_pause(handle, call, Unmanaged.passUnretained(box).toOpaque())
+        defer { withExtendedLifetime(box) { unsafe lbx_rerun_set_pause(handle, nil, nil) } }
+        return try body()
+    }
 
     /// Since `beginRerun`. Any thread.
     package var rerunCPUNanos: Int { unsafe Int(lbx_rerun_cpu_nanos(handle)) }

@@ -41,7 +41,7 @@ struct LearnedVisibility {
 
     func shows(_ row: [Value]) -> Bool {
         switch name {
-        case "memory": false
+        case "memory", "learning": false
         case "usage": text("tenant", row) == tenant && roles.contains(text("role", row))
         case "query_shapes", "query_shapes_by_day": text("tenant", row) == tenant
         case "metrics": !isRestricted || !Self.sizeMetrics.contains(text("name", row))

@@ -78,6 +78,7 @@ struct SystemColumns: Sendable {
                 retrains checked_at check entry_bytes gap_bytes structure_bytes loading
                 """),
         "invalid_definitions": .init(.role, all: "tenant kind schema name relation owner", owner: "reason"),
+        "learning": .init(administrators: "tenant kind relation name spent_ms saved_ms uses"),
         "loads": .init(
             .dataset,
             all: """

@@ -5,6 +5,7 @@ public import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import Platform
+internal import QueryExecution
 internal import StoredSubqueries
 
 extension SQLServer {
@@ -12,12 +13,18 @@ extension SQLServer {
     public var systemTables: [SystemTable] {
         [
             queriesTable, sessionsTable, settingsTable, metricsTable, locksTable, storedSubqueriesTable,
-            memoryTable, invalidDefinitionsTable,
+            memoryTable, learningTable, invalidDefinitionsTable,
         ] + queries.usage.systemTables(of: tenant)
     }
 
     private var memoryTable: SystemTable {
         SystemTable(schema: "leibrix", name: "memory", columns: MemoryLedger.columns) { [engine] in engine.ledger.rows }
+    }
+
+    private var learningTable: SystemTable {
+        SystemTable(schema: "leibrix", name: "learning", columns: BackgroundAccount.columns) { [engine] in
+            engine.background.rows
+        }
     }
 
     private var storedSubqueriesTable: SystemTable {

@@ -41,9 +41,9 @@ public struct SQLServerConfiguration: Sendable {
     package var follower: (any FollowerControl)?
     /// Why the server takes no more writes, once another has its log archive.
     package var fence: (@Sendable () -> LeibrixError?)?
-    /// The CPU time for checking answers and measuring plain plans.
-    package var rerunNanosPerSecond: Int = 0
-    /// The CPU time for other background work while statements run.
+    /// The percentage of statements' CPU time for checking answers and measuring plain plans.
+    package var rerunPercent: Int = 0
+    /// The CPU time for background work while statements run.
     package var backgroundNanosPerSecond: Int = 250_000_000
     package var choosesPlansByCost: Bool = false
     /// For tests: each read that a kept plan has served runs again from a fresh one (QueryExecution/PlanCheck.swift).

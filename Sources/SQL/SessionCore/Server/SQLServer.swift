@@ -138,7 +138,7 @@ public final class SQLServer: Sendable {
         _ principals: PrincipalDirectory, tenant: String
     ) -> Reruns.Options {
         Reruns.Options(
-            cpuNanosPerSecond: configuration.rerunNanosPerSecond, choosesPlans: configuration.choosesPlansByCost,
+            checkPercent: configuration.rerunPercent, choosesPlans: configuration.choosesPlansByCost,
             publications: { datasets?.relationVersion ?? 0 },
             hasRoomForRetiredEpochs: {
                 let quota: Int64? = principals.tenant(tenant)?.datasetMemoryBytes
@@ -157,15 +157,7 @@ public final class SQLServer: Sendable {
         let reading = Lock(())
         metrics.beforeReading { reading.withLock { _ in broken.add(Invariant.failures - broken.value) } }
         if let fault = configuration.fault.flatMap(PlantedFault.init(rawValue:)) { datasets?.accelerator?.plant(fault) }
-        let scheduler: Scheduler = engine.background.scheduler
-        metrics.computed("leibrix_background_jobs_running", "Background jobs that run now.") {
-            scheduler.counts.running
-        }
-        metrics.computed("leibrix_background_jobs_waiting", "Background jobs that wait now.") {
-            scheduler.counts.waiting
-        }
-        scheduler.countCPU(
-            in: metrics.counter("leibrix_background_cpu_microseconds_total", "CPU time of background jobs."))
+        engine.background.registerMetrics(in: metrics)
         metrics.computed("leibrix_join_index_bytes", "Bytes of cached join indexes.") { [measured] in
             measured.engine.ledger.entries.reduce(0) { $0 + ($1.kind == .joinIndex ? $1.bytes : 0) }
         }
@@ -183,7 +175,6 @@ public final class SQLServer: Sendable {
 
     public func resizeResultCache(to bytes: Int) { results.resize(to: bytes) }
 
-    package func limitReruns(cpuNanosPerSecond: Int) { engine.reruns.setBudget(cpuNanosPerSecond: cpuNanosPerSecond) }
     package func limitBackgroundWork(cpuNanosPerSecond: Int) {
         engine.background.setBudget(cpuNanosPerSecond: cpuNanosPerSecond)
     }

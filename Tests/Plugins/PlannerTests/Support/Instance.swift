@@ -8,6 +8,7 @@ import DuckDBKit
 import Foundation
 import Platform
 import SQLSyntax
+import Scheduling
 import StoredSubqueries
 
 final class Instance: @unchecked Sendable {
@@ -23,7 +24,7 @@ final class Instance: @unchecked Sendable {
     /// Every statement counts as slow, and a build neither waits nor is stopped.
     private static func eagerLimits(patchesInBackground: Bool) -> StoredLimits {
         var limits = StoredLimits()
-        (limits.quietSeconds, limits.freeBuildNanos) = (0, 600_000_000_000)
+        (limits.quietSeconds, limits.gainFactor) = (0, 1_000_000)
         limits.datasetPatchSeconds = patchesInBackground ? 0 : .infinity
         return limits
     }
@@ -82,6 +83,7 @@ final class Instance: @unchecked Sendable {
         accelerator = Accelerator(directory: directory, learns: false)
         let limits = Self.eagerLimits(patchesInBackground: patchesInBackground)
         store = SubqueryStore(database: database, accelerator: accelerator, limits: limits, options: options)
+        accelerator.scheduler.account(of: "").restore(earnedNanos: 600_000_000_000)
     }
 
     deinit {
