@@ -121,10 +121,10 @@ final class AcceleratedDataset: Sendable {
     }
 
     func noteDemand(_ plan: AggregatePlan) {
-        guard plan.plainRows > 0, !plan.aggregate.isFinal, let key = RollupNeed(plan.aggregate, isComplete: false),
+        guard plan.provenRows > 0, !plan.aggregate.isFinal, let key = RollupNeed(plan.aggregate, isComplete: false),
             let need = state.withLock({ $0.demands[key]?.need }) ?? RollupNeed(plan.aggregate, isComplete: true)
         else { return }
-        let share = Double(plan.plainRows) / Double(plan.aggregate.slices[...].rows.count)
+        let share = Double(plan.provenRows) / Double(plan.aggregate.slices[...].rows.count)
         state.withLock { state in
             var demand = state.demands.removeValue(forKey: need) ?? Demand(need: need)
             if state.demands.count >= AccelerationLimits.demandsMax,

@@ -48,10 +48,10 @@ package struct DerivedData: MemoryHolder {
             case .index: .index
             case .bounds: .blockBounds
             case .values: .virtualColumn
-            case .selections: .selection
+            case .selections, .conditions: .selection
             }
-        return LedgerEntry(
-            kind, relation: relation, name: usage.column.isEmpty ? nil : usage.column, bytes: usage.bytes,
-            hits: usage.hits)
+        let name: String? =
+            usage.kind == .conditions ? "constant conditions" : usage.column.isEmpty ? nil : usage.column
+        return LedgerEntry(kind, relation: relation, name: name, bytes: usage.bytes, hits: usage.hits)
     }
 }

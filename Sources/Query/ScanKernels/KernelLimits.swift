@@ -88,6 +88,10 @@ enum KernelLimits {
     /// Cached selections: their number, and their share of the budget.
     static let selectionsMax: Int = 64
     static let selectionShare: Int = 16
+    /// A condition's results are kept for a row group in which so many rows reach it.
+    static let keptConditionRowsMin: Int = 512
+    /// A scan tests the listed rows again, so it asks the kernels only about conditions that keep one row in this many.
+    static let listedConditionRatio: Int = 8
     /// A hash table of this size asks for huge pages.
     static let hugePagesBytesMin: Int = 4 << 20
     /// Working memory is charged in steps of this size.

@@ -61,7 +61,8 @@ import Testing
     @Test func bucketsAndEdgesHoldEachTickOnce() {
         for low in Int64(-15)...15 {
             for high in low...15 {
-                guard let (whole, edges) = TickRange(low: low, high: high).split(intoBucketsOf: 5) else {
+                let range = TickRange(low: low, high: high)
+                guard let whole = range.wholeBuckets(of: 5), case let edges = range.subtracting(whole) else {
                     #expect(high - low < 8)
                     continue
                 }

@@ -18,6 +18,7 @@
 #include "lbx_patches.h"
 #include "lbx_planner.h"
 #include "lbx_remote.h"
+#include "lbx_bounds.h"
 #include "lbx_reruns.h"
 #include "lbx_scan.h"
 #include "lbx_stages.h"

@@ -169,7 +169,7 @@ private:
 			plan.filters.push_back(KeyFilter(*term));
 		}
 		for (auto &conditions : others) {
-			plan.filters.push_back(ExpressionFilter(*AllOf(std::move(conditions))));
+			plan.filters.push_back(virtuals.AddFilter(*AllOf(std::move(conditions))));
 		}
 		std::sort(signatures.begin(), signatures.end());
 		plan.filter_signature = StringUtil::Join(signatures, ",");

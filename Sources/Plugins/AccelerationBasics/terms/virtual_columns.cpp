@@ -208,6 +208,17 @@ void VirtualColumns::ShareSummand(KernelPlan::Computed &computed) {
 	}
 }
 
+lbx_kernel_filter VirtualColumns::AddFilter(const Expression &condition) {
+	lbx_kernel_filter filter{LBX_FILTER_EXPRESSION, Add(condition, Use::FILTER, LBX_VALUE_INTEGER)};
+	if (auto signature = Signature(condition, aggregate.settings); !signature.empty() && !ReadsDerived(condition)) {
+		auto &text = plan.texts.emplace_back(std::move(signature));
+		filter.values =
+			&plan.value_lists.emplace_back().emplace_back(lbx_kernel_value{uint64_t(text.c_str()), text.size()});
+		filter.value_count = 1;
+	}
+	return filter;
+}
+
 uint32_t VirtualColumns::Add(const Expression &expression, Use use, lbx_value_kind kind) {
 	auto signature = Signature(expression, aggregate.settings);
 	auto name = (use == Use::FILTER ? "where " : "") + signature;

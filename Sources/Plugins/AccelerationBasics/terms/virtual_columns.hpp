@@ -22,6 +22,8 @@ public:
 	uint32_t Slot(column_t column);
 	// The expression's number in the request. Equal expressions share one.
 	uint32_t Add(const Expression &expression, Use use, lbx_value_kind kind);
+	// A filter of the request. Its one value is the text of its signature, if its results may be kept.
+	lbx_kernel_filter AddFilter(const Expression &condition);
 	// Whether one memo serves both conditions as well as two would.
 	bool ShareMemo(const Expression &a, const Expression &b);
 

@@ -39,5 +39,6 @@ bool ReadsShards(RuleContext &context);
 // Rules, like those of rules.hpp.
 void PickLabelledEntries(RuleContext &context);
 void OfferPathsToIndexes(RuleContext &context);
+void OfferConditions(RuleContext &context);
 
 } // namespace lbx

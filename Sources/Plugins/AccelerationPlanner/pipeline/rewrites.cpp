@@ -201,6 +201,8 @@ constexpr Rewrite REWRITES[] = {
 
 	{Phase::OPTIMIZED, FAST_PATH, "index on a path", OfferPathsToIndexes, KEEPS,
      "A scan that picks values of a map's key, or of a list's entry, may find its rows through an automatic index."},
+	{Phase::OPTIMIZED, RULE, "kept conditions", OfferConditions, KEEPS,
+     "A scan that returns rows computes a condition on texts only for the rows that no earlier statement has tested."},
 	// The plan cannot be copied afterwards.
 	{Phase::OPTIMIZED, FAST_PATH, KEY_SETS, PlanKeySets, KEEPS,
      "The narrow side of a join runs first, and its keys restrict the scans of the other side, also below groups, "

@@ -1,8 +1,11 @@
 #include "Plugins/AccelerationBasics/lookups/join_index.hpp"
+#include "Plugins/AccelerationBasics/terms/documents.hpp"
+#include "Plugins/AccelerationBasics/terms/virtual_columns.hpp"
 #include "Plugins/DuckDBPostgres/passes/row_policies.hpp"
 #include "operators.hpp"
 
 #include "duckdb/planner/filter/conjunction_filter.hpp"
+#include "duckdb/planner/filter/expression_filter.hpp"
 #include "duckdb/planner/filter/optional_filter.hpp"
 
 namespace lbx {
@@ -28,6 +31,23 @@ static void CollectConditions(const TableFilter &filter, const Expression &colum
 		return;
 	default:
 		return;
+	}
+}
+
+// Those that OfferConditions has attached. Their columns are numbered as in the snapshot.
+static void CollectOffered(const TableFilter &filter, vector<const Expression *> &offered) {
+	if (filter.filter_type == TableFilterType::CONJUNCTION_AND) {
+		for (auto &child : filter.Cast<ConjunctionAndFilter>().child_filters) {
+			CollectOffered(*child, offered);
+		}
+	} else if (filter.filter_type == TableFilterType::OPTIONAL_FILTER) {
+		auto &child = filter.Cast<OptionalFilter>().child_filter;
+		if (child && child->filter_type == TableFilterType::EXPRESSION_FILTER) {
+			auto &condition = *child->Cast<ExpressionFilter>().expr;
+			if (!ColumnsOf(condition).empty() && !AnyPart(condition, IsPathCall)) {
+				offered.push_back(&condition);
+			}
+		}
 	}
 }
 
@@ -66,19 +86,70 @@ static FoundRows FindRows(ClientContext &context, const shared_ptr<Snapshot> &ro
 	return selection.kernel ? LookUpRows(context, selection, groups, scan != nullptr) : FoundRows();
 }
 
+// The kernels apply the simple conditions, and evaluate the offered ones for the rows that earlier statements have not.
+static FoundRows FindByKeptConditions(ClientContext &context, const ScanBindData &scan,
+                                      const shared_ptr<Snapshot> &rows, vector<Bound> conditions,
+                                      const vector<const Expression *> &offered, const vector<idx_t> &groups) {
+	auto dataset = scan.facts ? Snapshot::WithFacts(rows, scan.facts) : rows;
+	EpochAggregate selection(dataset, ExpressionSettings::Of(context));
+	for (auto &condition : conditions) {
+		selection.Add(LBX_FILTER, std::move(condition));
+	}
+	selection.Finish();
+	if (!(selection.kernel = KernelPlan::Of(context, selection))) {
+		return {};
+	}
+	auto &plan = *selection.kernel;
+	VirtualColumns virtuals(context, selection, plan);
+	for (auto condition : offered) {
+		plan.filters.push_back(virtuals.AddFilter(*selection.MakeTerm(LBX_FILTER, condition->Copy()).expression));
+	}
+	SharePaths(plan);
+	// Not all conditions are applied, so no aggregate may take these rows for its own.
+	plan.filter_signature.insert(0, "some of ");
+	std::tie(selection.table, selection.relation) = std::tuple(scan.live, scan.schema + "." + scan.name);
+	FoundRows found;
+	try {
+		found = LookUpRows(context, selection, groups, false);
+	} catch (const InterruptException &) {
+		throw;
+	} catch (const Exception &) {
+		// The condition that guards the failing one may be among those left out. If not, the scan meets the error too.
+		return {};
+	}
+	for (auto &[group, listed] : found) {
+		ScanBudget::Of(context)->Spend(rows->Group(group).rows);
+	}
+	return found;
+}
+
 static FoundRows FindRowsOfScan(ClientContext &context, const ScanBindData &scan, const shared_ptr<Snapshot> &rows,
                                 const vector<column_t> &columns, const TableFilterSet &filters,
                                 const vector<idx_t> &groups) {
 	if (!MayHaveIndex(context, *rows)) {
 		return {};
 	}
-	vector<Bound> conditions;
-	for (auto &[slot, filter] : filters.filters) {
-		if (auto column = columns[slot]; column < rows->ColumnCount()) {
-			CollectConditions(*filter, BoundColumnRefExpression(rows->types[column], {0, column}), conditions);
+	auto collect = [&] {
+		vector<Bound> conditions;
+		for (auto &[slot, filter] : filters.filters) {
+			if (auto column = columns[slot]; column < rows->ColumnCount()) {
+				CollectConditions(*filter, BoundColumnRefExpression(rows->types[column], {0, column}), conditions);
+			}
 		}
+		return conditions;
+	};
+	auto found = FindRows(context, rows, scan.facts, collect(), groups, &scan);
+	vector<const Expression *> offered;
+	for (auto &[slot, filter] : filters.filters) {
+		CollectOffered(*filter, offered);
 	}
-	return FindRows(context, rows, scan.facts, std::move(conditions), groups, &scan);
+	if (!offered.empty() && found.size() < groups.size()) {
+		vector<idx_t> others;
+		std::copy_if(groups.begin(), groups.end(), std::back_inserter(others),
+		             [&](idx_t group) { return !found.count(group); });
+		found.merge(FindByKeptConditions(context, scan, rows, collect(), offered, others));
+	}
+	return found;
 }
 
 // One that a to-one join on this column has left. It has every visible row that is not NULL there.

@@ -28,7 +28,15 @@ StepRunner::StepRunner(ClientContext &context, const EpochAggregate &aggregate, 
 		SlotOf(read, time_column.GetIndex());
 	}
 	for (auto &term : aggregate.terms) {
-		if (term.role == LBX_FILTER) {
+		// A rollup that lacks a range's column gets only the rows whose bounds prove it (bounded_filters.cpp).
+		auto is_proven = [&] {
+			lbx_time_range unused;
+			return merges && term.is_opaque && term.columns.size() == 1 &&
+			       RangeOf(*term.expression, aggregate.settings.IsUTC(), unused).IsValid() &&
+			       !RollupColumn(term.signature).IsValid() &&
+			       !RollupColumn(aggregate.terms[term.columns[0]].signature).IsValid();
+		};
+		if (term.role == LBX_FILTER && !is_proven()) {
 			AddFilter(OverSource(term));
 		}
 	}

@@ -1,4 +1,5 @@
 // These files are compiled as one translation unit.
+#include "../operators/bounded_filters.cpp"
 #include "../operators/estimate.cpp"
 #include "../operators/holder_results.cpp"
 #include "../operators/index_lookup.cpp"

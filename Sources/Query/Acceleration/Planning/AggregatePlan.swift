@@ -38,6 +38,8 @@ package struct AggregatePlan: Sendable {
     struct Use: Sendable {
         let rollup: Rollup
         let bucket: Int64?
+        /// It serves only the rows that are proven to pass the bounded filters.
+        let needsProof: Bool
         var savedRows = 0
         /// The epochs that it provides, each with the range of its buckets.
         var epochs: [(id: UInt64, rows: Range<Int>, range: TickRange?)] = []
@@ -64,6 +66,8 @@ package struct AggregatePlan: Sendable {
     private var isWhole: Bool = false
     /// Rows that the query reads without acceleration.
     private(set) var plainRows = 0
+    /// Those of them in epochs that a rollup without the bounded filters could serve.
+    private(set) var provenRows: Int = 0
     /// The slices whose partials are also cached as one, and their steps.
     private var mergedSlices: Set<PartialCache.Key> = []
     private(set) var mergedSteps: [Int] = []
@@ -78,7 +82,10 @@ package struct AggregatePlan: Sendable {
         let usable = aggregate.isFinal ? [] : rollups
         let covering = usable.filter { $0.definition.covers(aggregate) }.sorted { $0.rows < $1.rows }
         let paying = covering.filter { $0.isDeclared || !aggregate.hasKernel || $0.beatsKernels(on: aggregate) }
-        uses = paying.map { Use(rollup: $0, bucket: $0.definition.bucket(for: aggregate)) }
+        uses = paying.map {
+            let needsProof: Bool = $0.definition.lacksBoundedFilter(of: aggregate)
+            return Use(rollup: $0, bucket: $0.definition.bucket(for: aggregate), needsProof: needsProof)
+        }
         if uses.isEmpty { planMerge(merged) }
         chooseKernel(cached)
         let cached = isWhole ? [:] : cached
@@ -87,7 +94,9 @@ package struct AggregatePlan: Sendable {
             guard !needed.isEmpty else { continue }
             let range = aggregate.range?.clipped(to: epoch)
             let isFree = range == nil && needed.allSatisfy(\.isInStatistics)
-            if !isFree { plainRows += needed.reduce(0) { $0 + $1.rows.count } }
+            let rows: Int = isFree ? 0 : needed.reduce(0) { $0 + $1.rows.count }
+            plainRows += rows
+            provenRows += epoch.allSatisfy(\.isProven) || aggregate.provenTimes(of: epoch) != nil ? rows : 0
             if !isFree, let edges = addRollup(epoch, range) {
                 for edge in edges { addScans(epoch, edge, cached) }
             } else {
@@ -141,7 +150,7 @@ package struct AggregatePlan: Sendable {
         let newest = newestSlice?.epoch
         for epoch in aggregate.epochs where epoch.epoch != newest {
             for index in epoch.indices where !epoch[index].isPruned && !epoch[index].isEvicted {
-                guard !epoch[index].isTransient else { continue }
+                guard !epoch[index].isTransient, epoch[index].isProven else { continue }
                 guard aggregate.range?.clipped(to: epoch[index...index]) == nil else { continue }
                 mergedSlices.insert(
                     PartialCache.Key(
@@ -187,6 +196,7 @@ package struct AggregatePlan: Sendable {
         guard covering.isDeclared || !aggregate.hasKernel || covering.beatsKernels(on: aggregate) else {
             return "scanning is faster than rollup \(covering.name)"
         }
+        if provenRows == 0 { return "the bounds of no row group prove the filters that rollup \(covering.name) lacks" }
         return "rollup \(covering.name) has no whole time bucket of the range"
     }
 
@@ -195,11 +205,16 @@ package struct AggregatePlan: Sendable {
         for index in uses.indices {
             guard let place = uses[index].rollup.places[epoch.epoch] else { continue }
             var (whole, edges) = (range, [TickRange]())
-            if let range {
-                guard let split = uses[index].bucket.flatMap(range.split(intoBucketsOf:)),
-                    epoch.contains(where: { split.whole.overlaps($0.times) })
+            var served: TickRange? = range
+            if uses[index].needsProof, !epoch.allSatisfy(\.isProven) {
+                guard let proven = aggregate.provenTimes(of: epoch) else { continue }
+                served = proven
+            }
+            if let served {
+                guard let buckets = uses[index].bucket.flatMap(served.wholeBuckets(of:)),
+                    epoch.contains(where: { buckets.overlaps($0.times) })
                 else { continue }
-                (whole, edges) = (split.whole, split.edges)
+                (whole, edges) = (buckets, (range ?? TickRange(low: .min, high: .max)).subtracting(buckets))
             }
             append(place, whole)
             uses[index].epochs.append((epoch.epoch, epoch.rows, whole))
@@ -229,9 +244,10 @@ package struct AggregatePlan: Sendable {
         for index in epoch.indices where !epoch[index].isPruned && range?.overlaps(epoch[index].times) ?? true {
             let (slice, range) = (epoch[index], range?.clipped(to: epoch[index...index]))
             let time = range == nil ? nil : aggregate.timeTerm.map { aggregate.terms[$0].signature }
-            let key: PartialCache.Key = PartialCache.Key(
+            var key: PartialCache.Key = PartialCache.Key(
                 epoch: slice.epoch, slice: index - epoch.startIndex, range: range, time: time,
                 lookupVersion: slice.lookupVersion)
+            if !slice.isProven { key.conditions = aggregate.boundedFilters }
             if reused?.slices.contains(key) == true { continue }
             if mergedSlices.contains(key) { mergedSteps.append(steps.count) }
             // The slices of an evicted epoch are not those that it had in memory.

@@ -14,6 +14,11 @@ struct PartialCache: Sendable {
         let range: TickRange?
         let time: String?
         var lookupVersion: UInt64 = 0
+        /// The bounded filters, unless the slice's bounds prove them.
+        var conditions: String?
+
+        /// Its constants will hardly come again.
+        fileprivate var isEdge: Bool { range != nil || conditions != nil }
 
         fileprivate var place: UInt64 { epoch &+ UInt64(slice) }
 
@@ -43,9 +48,9 @@ struct PartialCache: Sendable {
     /// Counts half-lives.
     private var clock = 0.0
 
-    /// Everything that decides a slice's partial, except the time range.
+    /// Everything that decides a slice's partial, except the time range and the bounded filters.
     static func shape(of aggregate: EpochAggregate) -> String {
-        let filters = aggregate.terms.filter { $0.role == .filter }.map(\.signature).sorted()
+        let filters = aggregate.terms.filter { $0.role == .filter && !$0.isBounded }.map(\.signature).sorted()
         let outputs = aggregate.terms.filter { $0.role == .key || $0.isMeasure }.map(\.signature)
         return outputs.joined(separator: ",") + " where " + filters.joined(separator: ",")
     }
@@ -58,8 +63,8 @@ struct PartialCache: Sendable {
         shapes[name]?.usedAt = clock
         guard !results.isEmpty else { return }
         var shape = shapes.removeValue(forKey: name) ?? Shape(hits: 1)
-        if shape.partials.keys.count(where: { $0.range != nil }) > AccelerationLimits.edgePartialsMax + results.count {
-            shape.partials = shape.partials.filter { $0.key.range == nil }
+        if shape.partials.keys.count(where: \.isEdge) > AccelerationLimits.edgePartialsMax + results.count {
+            shape.partials = shape.partials.filter { !$0.key.isEdge }
         }
         // A partial from other rows of a dimension will hardly be asked for again.
         let versions: [UInt64: UInt64] = Dictionary(results.map { ($0.key.place, $0.key.lookupVersion) }) { $1 }

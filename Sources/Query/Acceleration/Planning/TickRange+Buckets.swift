@@ -19,16 +19,20 @@ extension TickRange {
         return cuts ? clipped : nil
     }
 
-    /// The buckets that lie whole in the range, and what is left at its ends; nil if there is no such bucket.
-    func split(intoBucketsOf width: Int64) -> (whole: TickRange, edges: [TickRange])? {
+    /// The buckets that lie whole in the range; nil if there is none.
+    func wholeBuckets(of width: Int64) -> TickRange? {
         func start(_ ticks: Int64) -> Int64 { ticks - (ticks % width + width) % width }
         let whole = TickRange(
             low: low == .min ? low : start(low + width - 1), high: high == .max ? high : start(high + 1) - 1)
-        guard whole.low <= whole.high else { return nil }
+        return whole.low <= whole.high ? whole : nil
+    }
+
+    /// What is left at its ends.
+    func subtracting(_ whole: TickRange) -> [TickRange] {
         var edges: [TickRange] = []
         if low < whole.low { edges.append(TickRange(low: low, high: whole.low - 1)) }
         if high > whole.high { edges.append(TickRange(low: whole.high + 1, high: high)) }
-        return (whole, edges)
+        return edges
     }
 }
 

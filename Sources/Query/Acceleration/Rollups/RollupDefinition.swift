@@ -38,15 +38,27 @@ struct RollupDefinition: Sendable, Hashable {
         aggregate.timeTerm.flatMap { bucket(of: RollupTerm(signature: aggregate.terms[$0].signature)) }
     }
 
-    /// Whether the aggregate over the rollup's rows equals that over the dataset's, the time range aside.
+    /// Whether the aggregate over the rollup's rows equals that over the dataset's, the time range aside, and the rows
+    /// that may fail a bounded filter which it lacks.
     func covers(_ aggregate: EpochAggregate) -> Bool {
-        func has(_ term: EpochAggregate.Term) -> Bool { bucket(of: RollupTerm(signature: term.signature)) == 1 }
-        return aggregate.terms.allSatisfy { term in
-            if term.isMeasure { return measures.contains(RollupTerm(signature: term.signature)) }
-            if term.role == .column { return true }
-            let hasGrain = term.grain == 0 || bucket(for: aggregate).map(term.grain.isMultiple) == true
-            return hasGrain && term.columns.allSatisfy { has(aggregate.terms[$0]) } || has(term)
+        aggregate.terms.allSatisfy { term in
+            // The filter would be applied to the starts of buckets, if those were of its column.
+            computes(term, of: aggregate)
+                || term.isBounded
+                    && bucket(of: RollupTerm(signature: aggregate.terms[term.columns[0]].signature)) == nil
         }
+    }
+
+    func lacksBoundedFilter(of aggregate: EpochAggregate) -> Bool {
+        aggregate.terms.contains { $0.isBounded && !computes($0, of: aggregate) }
+    }
+
+    private func computes(_ term: EpochAggregate.Term, of aggregate: EpochAggregate) -> Bool {
+        func has(_ term: EpochAggregate.Term) -> Bool { bucket(of: RollupTerm(signature: term.signature)) == 1 }
+        if term.isMeasure { return measures.contains(RollupTerm(signature: term.signature)) }
+        if term.role == .column { return true }
+        let hasGrain = term.grain == 0 || bucket(for: aggregate).map(term.grain.isMultiple) == true
+        return hasGrain && term.columns.allSatisfy { has(aggregate.terms[$0]) } || has(term)
     }
 
     func hasGroups(of other: RollupDefinition) -> Bool {
@@ -104,7 +116,7 @@ extension RollupNeed {
         if let time = aggregate.timeTerm, case let day = aggregate.ticksPerDay, day > 0 {
             definition.time = RollupDefinition.Time(column: term(time), bucket: day, ticksPerDay: day)
         }
-        for (index, own) in aggregate.terms.enumerated() where own.role != .column {
+        for (index, own) in aggregate.terms.enumerated() where own.role != .column && !own.isBounded {
             guard ![.bitmap, .distinct, .statistic].contains(own.role) else { return nil }
             if own.isMeasure {
                 definition.measures.insert(term(index))

@@ -21,6 +21,8 @@ package final class EpochAggregate: @unchecked Sendable {
         package let grain: Int64
         /// Its columns have too many values to group by them instead.
         package let isOpaque: Bool
+        /// It is a filter that the bounds of row groups decide, so it is dropped for the rows where they prove it.
+        package var isBounded: Bool = false
 
         package var isMeasure: Bool { role != .key && role != .filter && role != .column }
     }
@@ -41,6 +43,10 @@ package final class EpochAggregate: @unchecked Sendable {
         package let isTransient: Bool
         /// Of the rows of dimensions that its keys may find.
         package var lookupVersion: UInt64 = 0
+        /// All of its rows in the query's time range pass the bounded filters.
+        package var isProven: Bool = true
+        /// Of the rows that may not; nil if there are none, or all of those have no time.
+        package var unprovenTimes: ClosedRange<Int64>?
     }
 
     package let dataset: String
@@ -79,19 +85,34 @@ package final class EpochAggregate: @unchecked Sendable {
         hasJoins = unsafe view.has_joins
         (hasKernel, sliceGroups) = unsafe (view.has_kernel, Int(view.slice_groups))
         range = unsafe view.range.is_set ? TickRange(low: view.range.low, high: view.range.high) : nil
-        terms = unsafe (0..<view.term_count).map { index in
+        var terms: [Term] = unsafe (0..<view.term_count).map { index in
             let term = unsafe lbx_aggregate_term(handle, index)
             return unsafe Term(
                 role: Term.Role(rawValue: term.role.rawValue) ?? .column, signature: String(cString: term.signature),
                 columns: UnsafeBufferPointer(start: term.columns, count: term.column_count).map { Int($0) },
                 grain: term.grain, isOpaque: term.is_opaque)
         }
-        slices = unsafe UnsafeBufferPointer(start: view.slices, count: view.slice_count).map { slice in
+        var slices: [Slice] = unsafe UnsafeBufferPointer(start: view.slices, count: view.slice_count).map { slice in
             Slice(
                 epoch: slice.epoch, rows: Int(slice.first_row)..<Int(slice.first_row + slice.rows),
                 times: slice.time_min <= slice.time_max ? slice.time_min...slice.time_max : nil,
                 hasNullTimes: slice.has_null_times, isPruned: slice.is_pruned, isInStatistics: slice.is_in_statistics,
                 isEvicted: slice.is_absent, isTransient: slice.is_transient, lookupVersion: slice.lookup_version)
+        }
+        if terms.contains(where: { $0.role == .filter && $0.isOpaque }) {
+            unsafe Self.readBounds(handle, &terms, &slices)
+        }
+        (self.terms, self.slices) = (terms, slices)
+    }
+
+    private static func readBounds(_ handle: OpaquePointer, _ terms: inout [Term], _ slices: inout [Slice]) {
+        var isBounded = [Bool](repeating: false, count: terms.count)
+        var unproven = [lbx_unproven_rows](repeating: lbx_unproven_rows(), count: slices.count)
+        guard unsafe lbx_aggregate_read_bounds(handle, &isBounded, &unproven) else { return }
+        for index in terms.indices { terms[index].isBounded = isBounded[index] }
+        for (index, rows) in unproven.enumerated() where rows.exist {
+            slices[index].isProven = false
+            slices[index].unprovenTimes = rows.time_min <= rows.time_max ? rows.time_min...rows.time_max : nil
         }
     }
 

@@ -21,6 +21,7 @@ package final class KernelCache: Sendable {
         /// By signature.
         var columns: [String: ColumnCache] = [:]
         var selections: SelectionCache = SelectionCache()
+        var conditions: SelectionCache = SelectionCache()
         var budget: Int = 0
         var runs: Int = 0
         var epochs: Set<UInt64> = []
@@ -30,7 +31,7 @@ package final class KernelCache: Sendable {
         var advised: Set<String> = []
 
         var bytes: Int {
-            columns.values.reduce(selections.bytes) {
+            columns.values.reduce(selections.bytes + conditions.bytes) {
                 $0 + $1.bytes(of: .ids) + $1.index.bytes + $1.bounds.bytes + $1.values.bytes
             }
         }
@@ -75,6 +76,7 @@ package final class KernelCache: Sendable {
 
         mutating func trim() {
             selections.limit(to: budget / KernelLimits.selectionShare)
+            conditions.limit(to: budget / KernelLimits.selectionShare)
             _ = makeRoom(for: 0, worth: .infinity)
         }
     }
@@ -146,6 +148,7 @@ package final class KernelCache: Sendable {
             // An open row group is sealed only as the epochs change.
             let kept: Set<UInt64> = exchange(&state.epochs, with: epochs) == epochs ? epochs : epochs.subtracting([0])
             for signature in state.columns.keys { state.columns[signature]?.keep(epochs: kept) }
+            state.conditions.keep(epochs: kept)
         }
     }
 

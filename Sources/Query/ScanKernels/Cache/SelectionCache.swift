@@ -22,9 +22,13 @@ struct CachedSelection: Sendable {
     /// If set, only the rows in it were tested.
     var cut: TimeCut?
     let filterVersion: UInt64
+    /// Of a kept condition: the only rows that were tested.
+    var tested: Selection?
+
+    var bytes: Int { rows.bytes + (tested?.bytes ?? 0) + 96 }
 }
 
-/// The rows that recent filters selected, for the other tiles of their pages.
+/// The rows that recent filters selected, for the other tiles of their pages; or those that passed a condition.
 struct SelectionCache: Sendable {
     typealias Groups = [GroupKey: CachedSelection]
 
@@ -39,6 +43,8 @@ struct SelectionCache: Sendable {
         return groups
     }
 
+    func contains(_ signature: String) -> Bool { entries.contains { $0.signature == signature } }
+
     private mutating func makeNewest(_ signature: String) -> Groups {
         guard let index = entries.lastIndex(where: { $0.signature == signature }) else { return [:] }
         entries.append(entries.remove(at: index))
@@ -49,9 +55,28 @@ struct SelectionCache: Sendable {
         var groups = makeNewest(signature)
         if entries.last?.signature == signature { bytes -= entries.removeLast().bytes }
         groups.merge(added) { $1 }
-        let size = groups.values.reduce(signature.utf8.count) { $0 + $1.rows.bytes + 96 }
+        let size = groups.values.reduce(signature.utf8.count) { $0 + $1.bytes }
         entries.append((signature, groups, size))
         bytes += size
+    }
+
+    /// Unless the entry was evicted meanwhile.
+    mutating func add(_ selection: CachedSelection, of group: GroupKey, to signature: String) {
+        guard let index = entries.lastIndex(where: { $0.signature == signature }) else { return }
+        let added: Int = selection.bytes - (entries[index].groups.updateValue(selection, forKey: group)?.bytes ?? 0)
+        entries[index].bytes += added
+        bytes += added
+    }
+
+    /// For entries that stay in use while their dataset is refreshed.
+    mutating func keep(epochs: Set<UInt64>) {
+        for index in entries.indices {
+            for (group, retired) in entries[index].groups where !epochs.contains(group.epoch) {
+                entries[index].groups[group] = nil
+                entries[index].bytes -= retired.bytes
+                bytes -= retired.bytes
+            }
+        }
     }
 
     mutating func limit(to budget: Int) {

@@ -28,11 +28,7 @@ final class KernelRun {
     }
 
     func run() throws(KernelError) {
-        defer {
-            for (expression, virtual) in zip(request.expressions, virtuals) {
-                if let virtual { cache.noteValues(of: expression, in: virtual.dictionary) }
-            }
-        }
+        defer { noteValues() }
         try select()
         let pieces = request.scans.map { Piece($0, rows: $0.inRange) }
         let inputs =
@@ -65,7 +61,14 @@ final class KernelRun {
         }
     }
 
-    private func select() throws(KernelError) {
+    func noteValues() {
+        for (expression, virtual) in zip(request.expressions, virtuals) {
+            if let virtual { cache.noteValues(of: expression, in: virtual.dictionary) }
+        }
+    }
+
+    /// With `listed`, only the expression filters that it finds selective apply.
+    func select(listed: KeptConditions? = nil) throws(KernelError) {
         let scans = request.scans
         let due = cache.prepare(request)
         let work = scans.reduce(0) { sum, scan in
@@ -98,7 +101,7 @@ final class KernelRun {
                 scan.inRange.count <= scan.selection.count && scan.selection.count <= scan.rows,
                 "a selection, also a cached one, has only rows of its row group")
         }
-        if !request.expressionFilters.isEmpty { try applyExpressionFilters() }
+        if !request.expressionFilters.isEmpty { try applyExpressionFilters(listed: listed) }
         cache.noteSelections(of: request)
         if !request.transientFilters.isEmpty { try applyTransientFilters() }
     }

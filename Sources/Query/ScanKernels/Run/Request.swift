@@ -91,6 +91,8 @@ struct Request {
     /// Expressions too. They run on the selection that the others leave for the cache.
     let transientFilters: [Filter]
     let expressions: [HostExpression]
+    /// Of the expression filters whose results may be kept, by their expressions.
+    let conditionSignatures: [Int: String]
     let datasetRows: Int
     let keys: [Key]
     let measures: [Measure]
@@ -119,6 +121,14 @@ struct Request {
         filters = own.filter { $0.paths(among: columns).isEmpty } + own.filter { !$0.paths(among: columns).isEmpty }
         expressionFilters = all.filter { $0.isExpression && !expressions[$0.source].isTransient }
         transientFilters = all.filter { $0.isExpression && expressions[$0.source].isTransient }
+        var signatures: [Int: String] = [:]
+        for index in unsafe 0..<native.filter_count where all[index].isExpression {
+            guard let text = unsafe native.filters[index].values?.pointee.low,
+                let signature = unsafe UnsafePointer<CChar>(bitPattern: UInt(text))
+            else { continue }
+            signatures[all[index].source] = unsafe String(cString: signature)
+        }
+        conditionSignatures = signatures
         order = unsafe native.order.is_set ? native.order : nil
         datasetRows = unsafe Int(native.dataset_rows)
         keys = unsafe (0..<native.key_count).map {

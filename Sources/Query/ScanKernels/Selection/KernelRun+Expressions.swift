@@ -2,19 +2,33 @@
 // rows are counted, so each gets a memo that suits them.
 
 extension KernelRun {
-    func applyExpressionFilters() throws(KernelError) {
+    func applyExpressionFilters(listed: KeptConditions?) throws(KernelError) {
         let scans = request.scans.filter { !$0.isSelected }
-        let pieces = scans.map { Piece($0, rows: $0.inRange) }.filter { $0.rows.count > 0 }
+        guard !scans.isEmpty else { return }
+        let kept: KeptConditions = listed ?? KeptConditions(request, cache)
+        let wanted: [Filter] = request.expressionFilters.filter { listed?.isSelective($0) ?? true }
+        let parts: [KeptConditions.Split] = scans.map { KeptConditions.Split(open: $0.inRange) }
+        let splitters: Team = team.limited(toRows: kept.isEmpty ? 0 : scans.reduce(0) { $0 + $1.rows / 16 })
+        try splitters.forEach(scans.count) { (index, slot) throws(KernelError) in
+            kept.narrow(parts[index], of: scans[index], by: wanted, splitters.workers[slot])
+        }
+        let pieces = zip(scans, parts).map { Piece($0, rows: $1.open) }.filter { $0.rows.count > 0 }
         if !pieces.isEmpty {
             // Keys and measures may share these expressions, and read the scans with cached selections too.
             let all = request.scans.map { Piece($0, rows: $0.inRange) }.filter { $0.rows.count > 0 }
-            try prepare(expressions: request.expressionFilters.map(\.source), all)
+            try prepare(expressions: wanted.map(\.source), listed == nil ? all : pieces)
         }
-        let filters = try ordered(request.expressionFilters, sampling: pieces)
+        let filters = try ordered(wanted, sampling: pieces)
         let team = team.limited(toRows: pieces.rowCount)
         try team.forEach(scans.count) { (index, slot) throws(KernelError) in
-            let scan = scans[index]
-            let found = try selector.keep(filters, among: scan.inRange, of: scan, team.workers[slot])
+            let (scan, worker, passing) = (scans[index], team.workers[slot], parts[index].passing)
+            var found: Selection = parts[index].open
+            for filter in filters {
+                found = try kept.keep(filter, among: found, of: scan, worker, cache) { (rows) throws(KernelError) in
+                    try selector.keep([filter], among: rows, of: scan, worker)
+                }
+            }
+            if passing.count > 0 { found = found.combined(with: passing, rows: scan.rows, worker, |) }
             try arena.charge(found.bytes)
             if let before = scan.reusable, before.rows.count == scan.selection.count {
                 let cut = scan.inRange.count == before.rows.count ? nil : TimeCut(scan, of: request)
@@ -24,6 +38,20 @@ extension KernelRun {
                 scan.reusable = nil
             }
             (scan.selection, scan.inRange) = (found, found)
+        }
+    }
+
+    /// For a scan that returns rows: lists those that may pass, if some of its conditions were used before.
+    func listRows() throws(KernelError) {
+        let kept = KeptConditions(request, cache)
+        guard request.expressionFilters.contains(where: kept.isSelective) else { return }
+        defer { noteValues() }
+        try select(listed: kept)
+        for scan in request.scans where scan.inRange.count * KernelLimits.listedConditionRatio <= 2 * scan.rows {
+            let (bits, rows) = (team.workers[0].bitmap(rows: scan.rows), Storage<UInt32>(count: scan.inRange.count + 8))
+            defer { extendLifetime(rows) }
+            scan.inRange.write(to: bits)
+            try request.host.emit(rows: rows.buffer.prefix(bits.list(from: 0, into: rows.buffer)), ofScan: scan.index)
         }
     }
 

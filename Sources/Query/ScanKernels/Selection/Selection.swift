@@ -75,6 +75,20 @@ struct Selection: Sendable {
         return Selection(copying: bits, rows: rows)
     }
 
+    /// `operation` gets 64 rows of each set, and must give no row that neither has.
+    @inline(__always)
+    func combined(with other: Selection, rows: Int, _ worker: Worker, _ operation: (UInt64, UInt64) -> UInt64)
+        -> Selection
+    {
+        let (bits, others) = (worker.bitmap(rows: rows), Storage<UInt64>(count: wordCount(bits: rows)))
+        defer { extendLifetime((self, other, others)) }
+        let words: Bitmap = others.buffer
+        write(to: bits)
+        other.write(to: words)
+        for word in bits.indices { bits[word] = operation(bits[word], words[word]) }
+        return Selection(copying: bits, rows: rows)
+    }
+
     /// The blocks are the same at every call.
     func forEachBlock(_ worker: Worker, _ body: (Block) throws(KernelError) -> Void) throws(KernelError) {
         defer { extendLifetime(self) }
