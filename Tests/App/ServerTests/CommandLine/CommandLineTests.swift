@@ -8,7 +8,7 @@ import Testing
 
     static let commands = [
         "serve", "demo", "sql", "status", "master", "worker", "gateway", "cluster", "bench", "check-config", "backup", "verify", "restore", "generate", "version",
-        "set-password", "resume",
+        "set-password", "resume", "refresh",
     ]
 
     @Test(arguments: commands + ["tenant", "loader"]) func everyCommandHelps(name: String) throws {

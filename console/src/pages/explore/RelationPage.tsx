@@ -108,7 +108,7 @@ export function RelationPage({ state, saved, show, onSaved }: Props) {
         </p>
       )}
       <Warnings clauses={notices} />
-      {status.data?.changed_at && <p className="remarks muted">Data as of {moment(status.data.changed_at)} UTC.</p>}
+      {status.data?.changed_at && <p className="muted">Data as of {moment(status.data.changed_at)} UTC.</p>}
       {(status.data?.stale_since || status.data?.reason) && (
         <p className="warning" role="status">
           <strong>This data may be out of date.</strong>{" "}
