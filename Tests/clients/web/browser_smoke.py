@@ -61,7 +61,7 @@ with server, sync_playwright() as playwright:
         expect(page.locator(".explore .warning", has_text="may be stale").locator("p")).to_have_count(1)
         page.get_by_role("button", name="SQL of Rows").click()
         page.get_by_role("button", name="Open in the editor").first.click()
-        page.get_by_role("button", name="Run").click()
+        page.get_by_role("button", name="Run", exact=True).click()
         expect(page.locator(".warning", has_text='"orders" may be stale')).to_be_visible()
 
     @checked
