@@ -227,7 +227,7 @@ let rooms: [Room] = [
         "Tracing", "Usage",
         "Acceleration", "Analyzer", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "DatasetEngine",
         "Doorway", "DuckDBKit", "Platform", "PostgresInput", "QueryExecution", "QueryRouter", "SQLPlanning",
-        "SQLSyntax", "StreamHost", "TableEngine",
+        "SQLSyntax", "StreamHost", "TableEngine", "ColumnBinding",
     ]),
     Room(4, "SQL/SessionCore", uses: [
         "Visitors", "Collations",

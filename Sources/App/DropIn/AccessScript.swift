@@ -215,7 +215,9 @@ package struct AccessScript {
             return grant("SELECT (\(names)) ON \(relation.name.sql)", to: [role])
         }.sorted()
         let isDataset: Bool = imported.relations[relation.name] == .dataset
-        return grant("SELECT ON \(relation.name.sql)", to: relation.readers + readersOfAll)
+        let unplaced: [String] = Set(relation.readers + relation.columnReaders.map { $0[0] }).subtracting(knownRoles)
+            .sorted().map { Self.comment("Left out, since \($0) is a predefined role: SELECT ON \(relation.name.sql)") }
+        return unplaced + grant("SELECT ON \(relation.name.sql)", to: relation.readers + readersOfAll)
             + columns.map {
                 isDataset ? $0 : Self.comment("Left out, since only datasets have grants on columns: \($0)")
             }

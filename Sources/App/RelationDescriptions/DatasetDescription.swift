@@ -21,9 +21,10 @@ package struct DatasetDescription {
     private let byName: [[String]: DatasetRecord]
     private let principals: PrincipalDirectory
     private let catalog: TableCatalog
+    private let directory: DatasetDirectory
 
     package init(_ datasets: [DatasetRecord], _ principals: PrincipalDirectory, _ catalog: TableCatalog) {
-        self.catalog = catalog
+        (self.catalog, directory) = (catalog, DatasetDirectory(datasets))
         let keyed = datasets.filter { $0.primaryKey != nil }.sorted {
             $0.createdMicros < $1.createdMicros
         }
@@ -44,7 +45,8 @@ package struct DatasetDescription {
         }
         var security: RowSecurity = dataset.spec.access.rowSecurity
         for (name, condition) in dataset.spec.access.conditions {
-            security.policies[name]?.using?.text = PolicyText(condition, on: dataset.spec.qualifiedName, catalog).shown
+            security.policies[name]?.using?.text = PolicyText(condition, on: dataset.spec.qualifiedName, catalog).shown(
+                directory)
         }
         relation.rules = .init(security)
         (relation.rules.isDataset, relation.privileges) = (true, [])

@@ -47,13 +47,15 @@ package final class DatasetService: DatasetDefinitions {
             engine, relations, principals, tenant: tenant, cluster: cluster, shards: shards, check: check, draft: draft)
     }
 
-    func checkCommit(of draft: DefinitionDraft) throws(LeibrixError) { try engine.check(draft, of: tenant) }
-
-    func commit(_ draft: DefinitionDraft, storing: (@Sendable ([ControlWrite]) throws(LeibrixError) -> Void)?)
-        async throws(LeibrixError)
-    {
-        try await engine.commit(draft, of: tenant, storing: storing)
+    func commit(
+        _ draft: DefinitionDraft, yielding: [String],
+        storing: (@Sendable ([ControlWrite]) throws(LeibrixError) -> Void)?
+    ) async throws(LeibrixError) {
+        try await engine.commit(draft, of: tenant, yielding: yielding, storing: storing)
     }
+
+    func settle(_ draft: DefinitionDraft) async { await engine.settle(draft) }
+    func follow(_ writes: [ControlWrite]) { engine.follow(writes) }
 
     func createCatalog(_ name: String, options: [SpecOption]) async throws(LeibrixError) {
         try await engine.createCatalog(tenant: tenant, name: name, options: options, in: draft, check: check)
@@ -99,13 +101,15 @@ package final class DatasetService: DatasetDefinitions {
         try await replace(key(name), source: source, options: completed(options), isAlteration: false)
     }
 
-    /// Returns when statements read the new version. If it cannot be loaded, the old one serves on.
+    /// Returns when statements read the new version. If it cannot be loaded, the old one serves on. A draft's
+    /// version loads after the commit.
     private func replace(_ key: TenantName, source: [String], options: [SpecOption], isAlteration: Bool)
         async throws(LeibrixError)
     {
         let next: NextVersion = try await engine.nextVersion(
-            of: key, source: source, options: options, isAlteration: isAlteration, check: check)
+            of: key, source: source, options: options, isAlteration: isAlteration, in: draft, check: check)
         if next.isUnchanged { return }
+        if let draft { return try await engine.stage(next, in: draft) }
         if let shards, next.needsOwnKey { return try await shards.versions.replace(by: next, check: check) }
         try await engine.replaceInPlace(next, check: check)
         await engine.renewTypes(for: next)
@@ -156,11 +160,11 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     func addConstraint(_ constraint: DatasetConstraint, to dataset: String) async throws(LeibrixError) {
-        try await DatasetConstraints(engine, check: check).add(constraint, to: key(dataset))
+        try await DatasetConstraints(engine, in: draft, check: check).add(constraint, to: key(dataset))
     }
 
     func dropConstraint(_ name: String, of dataset: String) async throws(LeibrixError) {
-        try await DatasetConstraints(engine).drop(name, of: key(dataset))
+        try await DatasetConstraints(engine, in: draft).drop(name, of: key(dataset))
     }
 
     func addCheck(_ new: DatasetCheck, to dataset: String) async throws(LeibrixError) {
@@ -176,7 +180,7 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     func createIndex(_ name: String, on dataset: String, column: String) async throws(LeibrixError) {
-        try await engine.createIndex(name, on: key(dataset), column: column, check: check)
+        try await engine.createIndex(name, on: key(dataset), column: column, in: draft, check: check)
     }
 
     func sourceIndexes(of catalog: String) async throws(LeibrixError) -> [[String]: [String]] {
@@ -188,7 +192,7 @@ package final class DatasetService: DatasetDefinitions {
     }
 
     func dropIndex(_ name: String, of dataset: String) async throws(LeibrixError) {
-        try await engine.dropIndex(name, of: key(dataset))
+        try await engine.dropIndex(name, of: key(dataset), in: draft)
     }
 
     func definition(of name: String) -> DatasetSpec? { record(name)?.spec }
@@ -393,11 +397,15 @@ package final class DatasetService: DatasetDefinitions {
     package var accelerator: Accelerator? { engine.accelerator }
 
     package func dataset(withRollup name: String) -> String? {
-        engine.datasets(tenant: tenant).first { $0.spec.rollups[name] != nil }?.spec.name
+        records.first { $0.spec.rollups[name] != nil }?.spec.name
     }
 
     func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on dataset: String) async throws(LeibrixError) {
-        try await engine.setRollup(rollup, named: name, on: key(dataset))
+        try await engine.setRollup(rollup, named: name, on: key(dataset), in: draft)
+    }
+
+    func emptyRelation(of name: String) throws(LeibrixError) -> RelationChange? {
+        try engine.emptyRelation(of: key(name), in: draft)
     }
 
     func recentRows(_ name: String, rowsMax: Int) -> String? {

@@ -10,8 +10,12 @@ package struct PolicyDescription: Sendable {
     let tenant: String
     let tables: TableEngine
     weak let streams: StreamHost?
+    let datasets: @Sendable () -> DatasetDirectory
 
-    package init(tenant: String, tables: TableEngine, streams: StreamHost?) {
+    package init(
+        tenant: String, tables: TableEngine, streams: StreamHost?, datasets: @escaping @Sendable () -> DatasetDirectory
+    ) {
+        self.datasets = datasets
         self.tenant = tenant
         self.tables = tables
         self.streams = streams
@@ -26,14 +30,14 @@ package struct PolicyDescription: Sendable {
     }
 
     private func rows() -> [[Value]] {
-        let catalog = tables.catalog
+        let (catalog, directory) = (tables.catalog, datasets())
         var secured = catalog.tables.map { (DatasetName(schema: $0.schema, name: $0.name), $0.rowSecurity) }
         secured += catalog.views.map { (DatasetName(schema: $0.schema, name: $0.name), $0.rowSecurity) }
         for (name, security) in catalog.hostViewSecurity where streams?.object(name) != nil {
             secured.append((DatasetName(schema: TableCatalog.publicSchema, name: name), security))
         }
         return secured.sorted { $0.0.key < $1.0.key }.flatMap { relation, security in
-            security.shown(catalog).policies.sorted { $0.key < $1.key }.map { name, policy -> [Value] in
+            security.shown(catalog, directory).policies.sorted { $0.key < $1.key }.map { name, policy -> [Value] in
                 [
                     .string(tenant), .string(relation.description), .string(name), .boolean(!policy.isRestrictive),
                     .list(policy.roles.sorted().map { .string($0) }), .optional(policy.using?.text),

@@ -39,7 +39,7 @@ package struct TableDescription {
         relation.oid = table.id.rawValue
         relation.owner = table.owner
         relation.privileges = table.privileges
-        relation.rules = .init(table.rowSecurity.shown(catalog))
+        relation.rules = .init(table.rowSecurity.shown(catalog, bound.directory))
         relation.isWritable = true
         relation.indexes = table.indexes.map { index($0, table) }
         relation.constraints = constraints(table)
@@ -94,7 +94,7 @@ package struct TableDescription {
         relation.privileges = view.privileges
         relation.reads = view.reads.map(\.rawValue)
         relation.triggers = view.triggers
-        relation.rules = .init(view.rowSecurity.shown(catalog))
+        relation.rules = .init(view.rowSecurity.shown(catalog, bound.directory))
         relation.checkOption = view.checkOption
         if view.isInvoker { relation.options = ["security_invoker=true"] }
         if view.isBarrier { relation.options.append("security_barrier=true") }

@@ -3,7 +3,7 @@ package import Catalog
 
 /// Views and SQL functions as they read the datasets and mirrors of one moment.
 package struct BoundDefinitions: Sendable {
-    private let directory: DatasetDirectory
+    package let directory: DatasetDirectory
     private let catalog: TableCatalog
 
     package init(_ directory: DatasetDirectory, _ catalog: TableCatalog) {

@@ -1,4 +1,5 @@
-// A dataset's grants and policies are in the record of its version, so the commit that renames a column rewrites them.
+// A dataset's grants, policies, keys, indexes and comments are in the record of its version, so the commit that renames
+// a column rewrites them.
 // Only a name that has gone is rewritten, and only to one that no other column has had. A statement that still reads the
 // old version then fails, and never finds another column by the new name.
 internal import Base
@@ -6,7 +7,7 @@ package import Catalog
 internal import SQLSyntax
 
 extension DatasetSpec {
-    /// With the names that the columns of its rights have among `columns`. Applying it again changes nothing.
+    /// With the names that its columns have among `columns`. Applying it again changes nothing.
     package func followingRenames(to columns: SourceColumns?) -> DatasetSpec {
         guard let columns, case let renames = columns.renames, !renames.isEmpty else { return self }
         var next: DatasetSpec = self
@@ -18,6 +19,14 @@ extension DatasetSpec {
         for (name, condition) in access.conditions {
             next.access.rowSecurity.policies[name]?.using?.text = renaming(renames, in: condition.text)
         }
+        func current(_ name: String) -> String { renames[ColumnDefinition.folded(name)] ?? name }
+        for (place, key) in constraints.enumerated() {
+            next.constraints[place].columns = key.columns.map(current)
+            guard key.referencedTable == [qualifiedName.schema, qualifiedName.name] else { continue }
+            next.constraints[place].referencedColumns = key.referencedColumns.map(current)
+        }
+        next.indexes = indexes.mapValues(current)
+        next.comments = Dictionary(comments.map { (current($0), $1) }) { first, _ in first }
         if next.access != access { next.access.version += 1 }
         return next
     }
@@ -51,5 +60,14 @@ extension SourceColumns {
             }
         }
         return renames
+    }
+}
+
+extension DatasetRecord {
+    /// `SourceColumns.renames` of the columns that statements read here.
+    package var renames: [String: String] {
+        var known = SourceColumns(knownColumns, origins: origins)
+        known.origins.lineage = lineage
+        return known.renames
     }
 }

@@ -26,7 +26,7 @@ package struct RelationColumns: Sendable, Hashable {
     /// `names` are its columns where they are known better than the record knows them.
     package init(_ record: DatasetRecord, names: [String]? = nil) {
         self.init(
-            dataset: record.spec.qualifiedName, id: record.id, names: names ?? record.columns.map(\.name),
+            dataset: record.spec.qualifiedName, id: record.boundID, names: names ?? record.columns.map(\.name),
             record.lineage)
     }
 

@@ -34,8 +34,11 @@ internal import Testing
             INSERT INTO s VALUES ('a', 1)
             """)
         if withCheckpoint { try await db.execute("CHECKPOINT") }
-        try await db.execute("ALTER SOURCE s ADD COLUMN x DOUBLE; CREATE MATERIALIZED VIEW new AS SELECT * FROM s; INSERT INTO s VALUES ('b', 2, 2.5)")
-        try await db.execute("ALTER SOURCE s ADD y BOOLEAN; INSERT INTO s (y, k) VALUES (true, 'c'); CREATE MATERIALIZED VIEW newest AS SELECT * FROM s")
+        try await db.execute("ALTER SOURCE s ADD COLUMN x DOUBLE")
+        try await db.execute("CREATE MATERIALIZED VIEW new AS SELECT * FROM s; INSERT INTO s VALUES ('b', 2, 2.5)")
+        try await db.execute("ALTER SOURCE s ADD y BOOLEAN")
+        try await db.execute(
+            "INSERT INTO s (y, k) VALUES (true, 'c'); CREATE MATERIALIZED VIEW newest AS SELECT * FROM s")
         try await db.execute("INSERT INTO s VALUES ('d', 4, 4.5, false)")
         for life in 0..<3 {
             #expect(try await rows(db, "SELECT * FROM old ORDER BY k") == [["a", 1], ["b", 2], ["c", .null], ["d", 4]], "life \(life)")

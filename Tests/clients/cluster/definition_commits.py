@@ -4,7 +4,8 @@ import sys
 
 from check import check, checked, done, equal, sized
 from own_cluster import Cluster, add_file, failure, one, psycopg, read, until
-from rights_swaps import READ, SALES, SETUP, answers, block, only_whole_states, policies, roles, swaps
+from rights_swaps import READ, READ_VIEW, SALES, SETUP, VIEW, answers, block, only_whole_states, policies, roles
+from rights_swaps import swaps, views
 
 
 def at_workers(user: str) -> list[psycopg.Connection]:
@@ -33,6 +34,31 @@ with Cluster(*sys.argv[1:3]) as cluster:
             f"readers at all workers see all of a block that changes {statements.__name__}, or nothing of it",
             lambda: only_whole_states(answers(readers, swaps(admin, block, statements, sized(8, 200)))),
         )
+
+    @checked
+    def _():
+        """readers at all workers see a view and a policy change together, whichever worker commits them"""
+        admin.execute(VIEW)
+        for link in admins:
+            everywhere(readers, READ_VIEW, 1)
+            only_whole_states(answers(readers, swaps(link, block, views, sized(8, 200)), READ_VIEW))
+
+    @checked
+    def _():
+        """a block that loses a race for a dataset's name leaves no view"""
+        admin.execute("BEGIN; CREATE VIEW beside AS SELECT 1; CREATE DATASET twice FROM lake.sales")
+        admins[1].execute("CREATE DATASET twice FROM lake.parcels")
+        assert failure(admin.execute, "COMMIT").sqlstate in ("40001", "42P07")
+        everywhere(admins, "SELECT count(*) FROM pg_views WHERE viewname = 'beside'", 0)
+
+    @checked
+    def _():
+        """a block gives a dataset's name to a view, and replaces another with its index and rollup"""
+        block(admin, ["DROP DATASET twice", "CREATE VIEW twice AS SELECT 9 AS id",
+                      "CREATE OR REPLACE DATASET costs FROM lake.sales WHERE id > 1 WITH (fallback = false)",
+                      "CREATE INDEX ON costs (id)",
+                      "CREATE ROLLUP units ON costs AS SELECT unit, sum(id) FROM costs GROUP BY 1"])
+        everywhere(admins, "SELECT sum(id) FROM (SELECT id FROM twice UNION ALL SELECT id FROM costs) both_", 14)
 
     @checked
     def _():

@@ -78,7 +78,7 @@ with Server(program, f"{folder}/server") as server:
         for sql in "CREATE INDEX ON visits (id)", "DROP INDEX by_visitor":
             refuses(sql, "42501", server.connect("reader"))
             admin.execute("BEGIN")
-            refuses(sql, "25001")
+            admin.execute(sql)
             admin.execute("ROLLBACK")
         equal(declared(), before)
 

@@ -9,7 +9,9 @@ from answers import rows, value
 from check import check, checked, done, equal, sized
 from lakes import duckdb
 from own_server import Server, refusal
-from rights_swaps import SALES, SETUP, answers, block, message, only_whole_states, pipeline, policies, roles, swaps
+from rights_swaps import READ_VIEW, SALES, SETUP, VIEW, answers, block, message, only_whole_states, pipeline
+from rights_swaps import policies, roles, swaps, views
+from waiting import until_equal
 
 program, folder = sys.argv[1:]
 os.makedirs(f"{folder}/lake", exist_ok=True)
@@ -24,7 +26,12 @@ DEFINITIONS = """SELECT 'dataset ' || dataset FROM leibrix.datasets
     UNION ALL SELECT 'schema ' || nspname FROM pg_namespace UNION ALL SELECT 'database ' || datname FROM pg_database
     UNION ALL SELECT 'source ' || source FROM leibrix.sources
     UNION ALL SELECT 'stream ' || stream FROM leibrix.streams
-    UNION ALL SELECT 'tenant ' || name FROM leibrix.tenants ORDER BY 1"""
+    UNION ALL SELECT 'key ' || conname FROM pg_constraint
+    UNION ALL SELECT 'rights ' || relname || relacl::text FROM pg_class WHERE relacl IS NOT NULL
+    UNION ALL SELECT 'tenant ' || name || coalesce(max_datasets, 0) FROM leibrix.tenants ORDER BY 1"""
+DECLARED = """SELECT name FROM leibrix.dataset_indexes WHERE origin = 'declared'
+    UNION ALL SELECT name FROM leibrix.rollups WHERE origin = 'declared' AND state = 'READY'
+    UNION ALL SELECT conname FROM pg_constraint WHERE conname = 'pay_pkey' ORDER BY 1"""
 NEW_UNIT = [
     f"CREATE CATALOG depot {LAKE}",
     "CREATE SCHEMA hr",
@@ -36,6 +43,15 @@ NEW_UNIT = [
     "GRANT USAGE ON SCHEMA hr TO omar",
     "GRANT SELECT (id) ON hr.pay TO omar",
     "CREATE VIEW hr.ids AS SELECT id FROM hr.pay",
+    "CREATE FUNCTION hr.heads() RETURNS bigint LANGUAGE sql AS $$ SELECT count(*) FROM hr.pay $$",
+    "CREATE TABLE hr.units_of (login text, unit text)",
+    "GRANT SELECT ON hr.units_of TO omar",
+    "CREATE VIEW hr.joined AS SELECT login, hr.heads() FROM hr.ids NATURAL JOIN hr.pay JOIN hr.units_of USING (unit)",
+    "CREATE POLICY listed ON hr.pay USING (unit IN (SELECT unit FROM hr.units_of WHERE login = current_user))",
+    "CREATE POLICY paid ON hr.units_of USING (unit IN (SELECT unit FROM hr.pay))",
+    "ALTER DATASET hr.pay ADD PRIMARY KEY (id)",
+    "CREATE INDEX by_unit ON hr.pay (unit)",
+    "CREATE ROLLUP units ON hr.pay AS SELECT unit, count(*), sum(id) FROM hr.pay GROUP BY 1",
 ]
 
 
@@ -50,6 +66,13 @@ with Server(program, folder) as server:
                 f"a reader sees all of a {send.__name__} that changes {statements.__name__}, or nothing of it",
                 lambda: only_whole_states(answers([rita], swaps(admin, send, statements, ROUNDS))),
             )
+
+    @checked
+    def _():
+        """a view and a policy change together"""
+        admin.execute(VIEW)
+        only_whole_states(answers([rita], swaps(admin, block, views, ROUNDS), READ_VIEW))
+        admin.execute("DROP VIEW seen")
 
     @checked
     def _():
@@ -82,7 +105,7 @@ with Server(program, folder) as server:
     @checked
     def _():
         """a failed message leaves nothing"""
-        admin.execute("CREATE SOURCE scans (id int); CREATE DATABASE ledger")
+        admin.execute("CREATE SOURCE scans (id int); CREATE DATABASE ledger; CREATE TENANT firm")
         before = rows(admin, DEFINITIONS)
         for sql, state in [
             ("DROP POLICY own ON sales; REFRESH DATASET sales", "22012"),
@@ -94,19 +117,27 @@ with Server(program, folder) as server:
             ("CREATE SOURCE taps (n int); CREATE MATERIALIZED VIEW tapped AS SELECT sum(n) FROM taps", "22012"),
             ("CREATE STREAM seen AS SELECT * FROM scans", "22012"),
             ("CREATE ROLE early; BEGIN; ROLLBACK", "22012"),
+            ("CREATE INDEX by_kind ON sales (unit); ALTER DATASET sales ADD PRIMARY KEY (id)", "22012"),
+            ("CREATE ROLLUP totals ON sales AS SELECT unit, sum(id) FROM sales GROUP BY 1", "22012"),
+            ("ALTER TENANT firm SET (max_datasets = 3); ALTER TENANT firm SET (max_datasets = 4)", "22012"),
+            ("GRANT SELECT ON scans TO rita", "22012"),
+            ("ALTER SOURCE scans ADD COLUMN gate int", "25001"),
             ("DROP DATABASE ledger", "25001"),
             ("DROP SOURCE scans", "25001"),
         ]:
             equal((sql, refusal(admin, f"{sql}; SELECT 1 / 0").sqlstate), (sql, state))
             equal((sql, rows(admin, DEFINITIONS)), (sql, before))
         equal(value(rita, "SELECT sum(id) FROM sales"), 1)
+        for sql in "DROP INDEX by_kind", "DROP ROLLUP totals":
+            assert "does not exist" in str(refusal(admin, sql))
 
     @checked
     def _():
         """a block's catalog, dataset, policy and user appear at its commit"""
         before = rows(admin, DEFINITIONS)
         for end in "ROLLBACK", "COMMIT":
-            for sql in "BEGIN", *NEW_UNIT, "SAVEPOINT s", "DROP DATASET hr.pay", "ROLLBACK TO s", "SAVEPOINT t":
+            dropped = "DROP POLICY paid ON hr.units_of; DROP DATASET hr.pay"
+            for sql in "BEGIN", *NEW_UNIT, "SAVEPOINT s", dropped, "ROLLBACK TO s", "SAVEPOINT t":
                 admin.execute(sql)
             for sql, state in [("TABLE hr.pay", "55000"), ("REFRESH DATASET hr.pay", "25001"),
                                ("DROP CATALOG depot", "55006"), ("CREATE TABLE hr.pay (n int)", "42P07")]:
@@ -119,7 +150,45 @@ with Server(program, folder) as server:
         equal(rows(omar, "SELECT id FROM hr.pay"), [(2,)])
         equal(refusal(omar, "SELECT unit FROM hr.pay").sqlstate, "42501")
         equal(value(admin, "SELECT col_description('hr.pay'::regclass, 2)"), "the payer")
-        equal(value(admin, "SELECT count(*) FROM hr.ids"), 3)
+        equal(rows(admin, "SELECT count(*), hr.heads() FROM hr.ids"), [(3, 3)])
+        until_equal(lambda: rows(admin, DECLARED), [("by_unit",), ("pay_pkey",), ("units",)])
+        assert "units" in str(rows(admin, "EXPLAIN ROUTE SELECT unit, sum(id) FROM hr.pay GROUP BY 1"))
+
+    @checked
+    def _():
+        """a block replaces a dataset, whose old rows its new rights never show"""
+        replace = ["CREATE OR REPLACE DATASET hr.pay FROM depot.sales WHERE id < 3 WITH (fallback = true)",
+                   "ALTER POLICY own ON hr.pay USING (id > 1)", "CREATE VIEW hr.units AS SELECT unit FROM hr.pay",
+                   "DROP INDEX hr.by_unit", "CREATE INDEX by_id ON hr.pay (id)"]
+        before = rows(admin, DEFINITIONS)
+        for sql in "BEGIN", *replace, "ROLLBACK":
+            admin.execute(sql)
+        equal((rows(admin, DEFINITIONS), value(admin, "SELECT count(*) FROM hr.ids")), (before, 3))
+
+        def change() -> None:
+            block(admin, replace)
+            admin.execute("REFRESH DATASET hr.pay")
+
+        equal(answers([server.connect("omar")], change, "SELECT sum(id)::int FROM hr.pay"), {(2,)})
+        equal(rows(admin, "SELECT count(*), hr.heads(), (SELECT count(*) FROM hr.units) FROM hr.ids"), [(2, 2, 2)])
+        until_equal(lambda: rows(admin, DECLARED), [("by_id",), ("pay_pkey",), ("units",)])
+        block(admin, ["ALTER DATASET hr.pay SET (\"where\" = 'id < 2')", "DROP ROLLUP units",
+                      "ALTER DATASET hr.pay DROP PRIMARY KEY"])
+        admin.execute("REFRESH DATASET hr.pay")
+        equal(value(admin, "SELECT count(*) FROM hr.ids"), 1)
+        until_equal(lambda: rows(admin, DECLARED), [("by_id",)])
+
+    @checked
+    def _():
+        """a block's new key must hold for the rows of its statement, and for those of its commit"""
+        duckdb.sql(f"COPY (SELECT 1 AS id, 1 AS n UNION SELECT 2, 1) TO '{folder}/lake/pairs.parquet'")
+        admin.execute("CREATE DATASET pairs FROM lake.pairs; REFRESH DATASET pairs")
+        admin.execute("BEGIN; SAVEPOINT s")
+        equal(refusal(admin, "ALTER DATASET pairs ADD PRIMARY KEY (n)").sqlstate, "23505")
+        admin.execute("ROLLBACK TO s; ALTER DATASET pairs ADD PRIMARY KEY (id)")
+        duckdb.sql(f"COPY (SELECT 1 AS id, n::int AS n FROM range(3) r(n)) TO '{folder}/lake/pairs.parquet'")
+        other.execute("REFRESH DATASET pairs")
+        equal(refusal(admin, "COMMIT").sqlstate, "40001")
 
     @checked
     def _():
@@ -146,6 +215,19 @@ with Server(program, folder) as server:
         admin.execute("BEGIN; GRANT SELECT ON twice TO rita")
         other.execute("DROP DATASET twice; CREATE DATASET twice FROM lake.sales WITH (private = true)")
         equal(refusal(admin, "COMMIT").sqlstate, "40001")
+
+    @checked
+    def _():
+        """no right outlasts its role, whichever of a GRANT and a DROP commits first"""
+        for relation in "sales", "notes":
+            admin.execute("CREATE ROLE brief")
+            admin.execute(f"BEGIN; GRANT SELECT ON {relation} TO brief")
+            other.execute("DROP ROLE brief; CREATE ROLE brief")
+            equal(refusal(admin, "COMMIT").sqlstate, "40001")
+            admin.execute("BEGIN; DROP ROLE brief")
+            other.execute(f"GRANT SELECT ON {relation} TO brief")
+            equal(refusal(admin, "COMMIT").sqlstate, "2BP01")
+            block(admin, [f"REVOKE ALL ON {relation} FROM brief", "DROP ROLE brief"])
 
     @checked
     def _():

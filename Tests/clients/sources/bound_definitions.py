@@ -159,6 +159,67 @@ with postgres("wal_level=logical") as (source, options), Server(PROGRAM, FOLDER)
             refused(block, "COMMIT", "40001")
 
     @checked
+    def entitlements() -> None:
+        """a policy follows renames in the dataset that it reads, and so do keys, indexes and comments"""
+        tables = Tables("dataset", "read")
+        tables.define(f"CREATE POLICY own ON {{0}}_bills USING ({FIRMS})", "GRANT SELECT ON {0}_bills TO ana")
+        tables.define("GRANT SELECT ON {0}_staff TO ana")
+        tables.define("ALTER DATASET {0}_staff DROP PRIMARY KEY", "ALTER DATASET {0}_staff ADD PRIMARY KEY (firm)")
+        tables.define("CREATE INDEX by_firm ON {0}_staff (firm)", "COMMENT ON COLUMN {0}_staff.firm IS 'employer'")
+        for change in "RENAME firm TO firm_id", "RENAME firm_id TO company":
+            tables.alter("staff", change)
+            equal(rows(server.connect("ana"), "SELECT id FROM datasetread_bills"), [(1,)])
+        declared = """SELECT pg_get_constraintdef(oid), col_description(conrelid, 2), column_name
+            FROM pg_constraint, leibrix.dataset_indexes WHERE conname = 'datasetread_staff_pkey' AND name = 'by_firm'"""
+        equal(rows(server, declared), [("PRIMARY KEY (company)", "employer", "company")])
+        [(dumped,)] = rows(server, "SELECT qual FROM pg_policies WHERE tablename = 'datasetread_bills'")
+        equal(rows(server, f"SELECT id FROM datasetread_bills WHERE {dumped}"), [(1,)])
+        tables.define("ALTER DATASET {0}_staff DROP PRIMARY KEY")
+        source.execute("ALTER TABLE datasetread_staff DROP company; ALTER TABLE datasetread_staff ADD company int")
+        refused(server, "REFRESH DATASET datasetread_staff", '"company"', "is another column", "policy own")
+
+    @checked
+    def replaced_in_block() -> None:
+        """a view keeps its column when a block replaces its dataset"""
+        tables = Tables("dataset", "block")
+        tables.alter("bills", "RENAME note TO spare", "RENAME pin TO note")
+        server.execute("BEGIN; CREATE OR REPLACE DATASET datasetblock_bills FROM pg.datasetblock_bills; COMMIT")
+        tables.follow("datasetblock_bills")
+        equal(tables.answers(), tables.first)
+
+    @checked
+    def unlisted() -> None:
+        """in files, a listed name must not pass to a column that the list leaves out"""
+        lake, whole = f"{FOLDER}/listed", {"id": [1], "note": ["plain"], "pin": ["secret"], "age": [7]}
+        write(lake, {"t.parquet": pa.table(whole)})
+        files = catalog(server, type="parquet", uri=f"file://{lake}")
+        server.execute(f"CREATE DATASET listed (id, note) FROM {files}.t; REFRESH DATASET listed")
+        for texts in {"note": ["secret"]}, {"pin": ["plain"], "note": ["secret"]}:
+            write(lake, {"t.parquet": pa.table({"id": [1], **texts, "age": [7]})})
+            refused(server, "REFRESH DATASET listed", '"note"', "may be another column")
+            equal(rows(server, "TABLE listed"), [(1, "plain")])
+        write(lake, {"t.parquet": pa.table({"id": [2], "note": ["plain"], "pin": ["secret"]})})
+        server.execute("REFRESH DATASET listed")
+        equal(rows(server, "TABLE listed"), [(2, "plain")])
+
+    @checked
+    def missed() -> None:
+        """in files, a granted name that a failed refresh has missed does not come back, also after a restart"""
+        for action in "stop", "follow":
+            lake = f"{FOLDER}/missed_{action}"
+            write(lake, {"t.parquet": pa.table({"id": [1], "note": ["plain"]})})
+            table = f"{catalog(server, type='parquet', uri=f'file://{lake}')}.t"
+            name = load(server, table, on_schema_change=action, private=True)
+            server.execute(f"GRANT SELECT (note) ON {name} TO ana")
+            write(lake, {"t.parquet": pa.table({"id": [1]})})
+            refused(server, f"REFRESH DATASET {name}", "55000")
+            restart()
+            write(lake, {"t.parquet": pa.table({"id": [1], "note": ["secret"]})})
+            refused(server, f"REFRESH DATASET {name}", '"note"', "may be another column", "grant to ana")
+            equal(rows(server.connect("ana"), f"SELECT note FROM {name}"), [("plain",)])
+            server.execute(f"CREATE OR REPLACE DATASET {name} FROM {table}; REFRESH DATASET {name}")
+
+    @checked
     def stopping() -> None:
         """with 'stop', a policy's name must not pass to another column, and a view keeps its own"""
         source.execute("CREATE TABLE fixed AS SELECT 'ana' AS owner, 'bob' AS other")

@@ -30,6 +30,17 @@ def roles(row: int) -> list[str]:
     return [f"REVOKE {old} FROM rita", f"GRANT {new} TO rita", *moved]
 
 
+VIEW = "CREATE VIEW seen AS SELECT id FROM sales; GRANT SELECT ON seen TO rita"
+READ_VIEW = "SELECT sum(id)::int, sum(id)::int FROM seen"
+
+
+def views(row: int) -> list[str]:
+    """The condition moves between a view and a policy, which are in two stores. Half of it shows all rows or none."""
+    in_view, in_policy = ("id = 2", "true") if row == 2 else ("true", "id = 1")
+    replaced = f"CREATE OR REPLACE VIEW seen AS SELECT id FROM sales WHERE {in_view}"
+    return [replaced, f"ALTER POLICY own ON sales USING ({in_policy})"]
+
+
 def block(link: psycopg.Connection, statements: list[str]) -> None:
     with link.transaction():
         for sql in statements:

@@ -1,8 +1,10 @@
 internal import Base
 internal import Catalog
 internal import ClusterStore
+internal import ControlStore
 internal import Coordination
 internal import Platform
+internal import Replicas
 internal import ServerConfiguration
 internal import Session
 internal import TableEngine
@@ -26,11 +28,11 @@ final class DatabaseCoordinator: ClusterCoordinator {
 
     init(
         _ place: TenantPlace, _ homes: HomeKeeper, _ copy: HomeCopy, _ archive: DatabaseArchiving,
-        _ configuration: Configuration
+        _ configuration: Configuration, _ principals: PrincipalDirectory
     ) {
         (tenant, self.homes, self.copy, settings) = (place.tenant, homes, copy, configuration.cluster)
         isArchived = configuration.integrations.archive.url != nil
-        views = place.database == nil ? SharedViews(copy, archive.tables) : nil
+        views = place.database == nil ? SharedViews(place.tenant, copy, archive.tables, principals) : nil
         self.archive = archive
     }
 
@@ -38,7 +40,7 @@ final class DatabaseCoordinator: ClusterCoordinator {
     func start(_ replicas: ReplicaFreshness) throws(LeibrixError) {
         freshness.withLock { $0 = replicas }
         if copy.isClaimed { return replicas.becameHome() }
-        try views?.follow(homes.view.map.homes[tenant])
+        try views?.start(with: homes.view.map.homes[tenant])
         // A failure is a conflict with an open transaction, and passes with it.
         let ticker = Ticker(name: "shared-views", milliseconds: WorkerEngines.tickMS) { [weak self] in
             try? self?.followViews()
@@ -47,6 +49,7 @@ final class DatabaseCoordinator: ClusterCoordinator {
     }
 
     private func followViews() throws(LeibrixError) {
+        catchUpViews()
         let record = homes.view.map.homes[tenant]
         try views?.follow(record)
         guard isArchived, let record, record.primary == nil else { return }
@@ -59,11 +62,17 @@ final class DatabaseCoordinator: ClusterCoordinator {
 
     func stop() {
         follower.withLock { $0 }?.stop()
+        views?.stop()
         _ = freshness.withLock { $0.take() }
     }
 
     /// Blocks.
-    func reloadViews() throws(LeibrixError) { try views?.follow(try homes.stored(tenant).record) }
+    func reloadViews() throws(LeibrixError) { try views?.reload { () throws(LeibrixError) in try stored() } }
+
+    /// After a commit that has changed views together with datasets or roles. Blocks.
+    func catchUpViews() { views?.catchUp { () throws(LeibrixError) in try stored() } }
+
+    private func stored() throws(LeibrixError) -> HomeRecord? { try homes.stored(tenant).record }
 
     /// Makes this worker the tenant's home, or throws. Blocks.
     func claimHome() throws(LeibrixError) {
@@ -80,6 +89,7 @@ final class DatabaseCoordinator: ClusterCoordinator {
         }
         if try views.claimHome() { freshness.withLock { $0 }?.becameHome() }
         follower.withLock { $0 }?.stop()
+        views.stop()
     }
 
     func willDefine() async throws(LeibrixError) {
@@ -123,6 +133,13 @@ final class DatabaseCoordinator: ClusterCoordinator {
             _ = homes.ask(homes.view.workers, ["kind": "views", "tenant": .string(tenant)])
             return true
         }
+    }
+
+    func commitShared(_ transaction: TableTransaction, storing: ([ControlWrite]) throws(LeibrixError) -> Void)
+        throws(LeibrixError) -> Bool
+    {
+        guard transaction.hasDefined, let views, !copy.isClaimed else { return false }
+        return try views.commit(transaction, storing: storing)
     }
 
     func confirmReplicated() throws(LeibrixError) {

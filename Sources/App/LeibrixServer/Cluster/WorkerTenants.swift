@@ -175,7 +175,7 @@ package final class WorkerTenants: Sendable {
         var gated: Set<String> = []
         switch change {
         case .updated, .assigned: sendAssignments()
-        case .records(let writes): gated = writes.tenantsWithRolesAndDatasets
+        case .records(let writes): gated = writes.tenantsWithSeveralParts
         default: break
         }
         let processes = processes

@@ -81,7 +81,7 @@ package final class TenantProcess: Sendable {
         share = ControlStoreShare(
             principals, tenant: start.tenant,
             settings: StreamHost.keyPrefix(start.tenant), SavedItems.keyPrefix(start.tenant),
-            LastDatasetID.setting(tenant: ControlKey.part(start.tenant)))
+            LastDatasetID.setting(tenant: ControlKey.part(start.tenant)), CommitIntent.prefix(of: start.tenant))
         let (usage, descriptor) = try ProcessUsage.makeShared()
         let page = PassedDescriptor(taking: descriptor)
         let environment = ChildEnvironment.tenant + ChildEnvironment.backtrace

@@ -72,7 +72,9 @@ final class CatalogDescription: SessionSignals {
     /// Every relation of schema leibrix.
     var systemTables: [SystemTable] {
         let local = localTables.map { $0.name == "tenants" ? quotas.extending(tenants: $0, principals) : $0 }
-        let policies = PolicyDescription(tenant: tenant, tables: tables, streams: streams)
+        let policies = PolicyDescription(tenant: tenant, tables: tables, streams: streams) { [engine, tenant] in
+            DatasetDirectory(engine?.datasets(tenant: tenant) ?? [])
+        }
         let all = (clusterTables?.extending(local) ?? local).map {
             $0.name == "policies" ? policies.extending(withCurrentNames($0)) : $0
         }
@@ -108,14 +110,15 @@ final class CatalogDescription: SessionSignals {
         guard let engine, let column = table.position(of: "condition") else { return table }
         var renamed = table
         renamed.rows = { [tables, tenant] () throws(LeibrixError) in
-            let specs = engine.datasets(tenant: tenant).map(\.spec)
+            let directory = DatasetDirectory(engine.datasets(tenant: tenant))
+            let specs = directory.all.map(\.spec)
             return try table.rows().map { row in
                 guard table.text("tenant", in: row) == tenant,
                     let spec = specs.first(where: { $0.qualifiedName.description == table.text("dataset", in: row) }),
                     let policy = spec.access.conditions[table.text("policy", in: row)]
                 else { return row }
                 var row = row
-                row[column] = .string(PolicyText(policy, on: spec.qualifiedName, tables.catalog).shown)
+                row[column] = .string(PolicyText(policy, on: spec.qualifiedName, tables.catalog).shown(directory))
                 return row
             }
         }
@@ -181,7 +184,7 @@ final class CatalogDescription: SessionSignals {
         var snapshot = CatalogSnapshot(
             database: database, owner: UserRecord.adminName, schemas: ["leibrix"] + catalog.schemas.map(\.name),
             relations: datasets(catalog) + system + described.relations
-                + streamRelations(catalog).filter { !hidden.contains($0.name) },
+                + streamRelations(catalog, bound.directory).filter { !hidden.contains($0.name) },
             roles: roles)
         snapshot.databases = [SQLServerConfiguration.firstDatabase: UserRecord.adminName]
         for database in principals.tenant(tenant)?.databases ?? [] { snapshot.databases[database.name] = database.owner }
@@ -203,7 +206,7 @@ final class CatalogDescription: SessionSignals {
     }
 
     /// Sources and streams are foreign tables, their rows being elsewhere; views hold theirs.
-    private func streamRelations(_ catalog: TableCatalog) -> [CatalogSnapshot.Relation] {
+    private func streamRelations(_ catalog: TableCatalog, _ directory: DatasetDirectory) -> [CatalogSnapshot.Relation] {
         guard let streams else { return [] }
         return streams.namedObjects.filter { $0.kind != .sink }.map { object in
             var relation = CatalogSnapshot.Relation(
@@ -216,7 +219,9 @@ final class CatalogDescription: SessionSignals {
             relation.comment(columns: object.comments)
             relation.owner = object.owner
             relation.privileges = object.privileges
-            if let security = catalog.hostViewSecurity[object.name] { relation.rules = .init(security.shown(catalog)) }
+            if let security = catalog.hostViewSecurity[object.name] {
+                relation.rules = .init(security.shown(catalog, directory))
+            }
             return relation
         }
     }

@@ -38,11 +38,11 @@ struct DatasetDependents: VersionObserver {
         let opened: TenantParts? = try parts(of: spec.tenant)
         let queries: [NamedQuery] = opened.map(NamedQuery.all) ?? []
         var roots: [ColumnUse] = (engine?.datasets(tenant: spec.tenant) ?? []).flatMap {
-            ($0.spec.key == spec.key ? spec : $0.spec).policyUses
+            $0.spec.key == spec.key ? spec.policyUses : $0.spec.policyUses(reading: name)
         }
         roots += (opened?.tables.catalog.tables ?? []).flatMap { table in
-            table.rowSecurity.policies.flatMap { name, policy in
-                policy.conditions.map { ColumnUse("policy \(name) on \(table.name)", .condition, sql: $0.text) }
+            table.rowSecurity.policies.flatMap { title, policy in
+                policy.conditions.map { ColumnUse("policy \(title) on \(table.name)", $0, reading: name) }
             }
         }
         // These pass a column on to users who may not read the dataset.

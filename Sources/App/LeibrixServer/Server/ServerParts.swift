@@ -283,7 +283,7 @@ package final class ServerParts: Sendable {
 
     /// Brings all parts to records that others of the cluster changed. Blocks.
     package func follow(_ writes: [ControlWrite]) {
-        let gates: [CommitGate] = writes.tenantsWithRolesAndDatasets.map(principals.gate)
+        let gates: [CommitGate] = writes.tenantsWithSeveralParts.map(principals.gate)
         for gate in gates { gate.close() }
         principals.follow(writes)
         datasets.follow(
@@ -293,6 +293,10 @@ package final class ServerParts: Sendable {
                 default: true
                 }
             })
+        for (tenant, number) in writes.compactMap(\.viewsCommit) {
+            principals.gate(of: tenant).note(viewsCommit: number)
+            tenants.opened(TenantPlace(tenant))?.coordinator?.catchUpViews()
+        }
         for gate in gates { gate.open() }
         for write in writes {
             switch write {

@@ -75,7 +75,7 @@ package final class TenantParts: Sendable {
         tables = archive.tables
         coordinator = cluster.flatMap { [archive] homes in
             let place = TenantPlace(tenant.name, database: name)
-            return storage.home.map { DatabaseCoordinator(place, homes, $0, archive, configuration) }
+            return storage.home.map { DatabaseCoordinator(place, homes, $0, archive, configuration, principals) }
         }
         let definitions: any ControlStore = try Self.streamDefinitions(storage, principals, coordinator)
         let engine = try Self.open(Self.engine(tenant, name, configuration, directory))
@@ -122,7 +122,7 @@ package final class TenantParts: Sendable {
         for aggregate in configuration.functions.aggregates { try connection.register(aggregate) }
         try catalog.readFunctions(of: connection)
         systemRows = SystemRows(description.systemTables)
-        try start(tenant, datasets, cluster, engine, directory)
+        try start(tenant, datasets, cluster, engine, directory, ownsTables: hasTables() && !isReplica)
     }
 
     private static func streamDefinitions(
@@ -165,8 +165,9 @@ package final class TenantParts: Sendable {
 
     private func start(
         _ tenant: TenantRecord, _ datasets: DatasetEngine, _ cluster: HomeKeeper?, _ engine: Database,
-        _ directory: String
+        _ directory: String, ownsTables: Bool
     ) throws(LeibrixError) {
+        if ownsTables, sql.configuration.follower == nil { try sql.commitIntents(of: tenant.name).resolve() }
         try publishRelations(of: tenant, datasets)
         if let cluster, database == nil {
             try coordinator?.start(ReplicaFreshness(tenant.name, cluster.member, datasets, relations))

@@ -273,8 +273,8 @@ package final class TenantService: TenantKeeper {
         if homes == nil { try? Files.removeTree(DataLayout.folder(of: name, directory)) }
     }
 
-    package func object(naming user: UserRecord) throws(LeibrixError) -> String? {
-        if let dataset = dataset(naming: user.name, of: user.tenant) { return dataset }
+    package func object(naming user: UserRecord, amongDatasets: Bool) throws(LeibrixError) -> String? {
+        if amongDatasets, let dataset = dataset(naming: user.name, of: user.tenant) { return dataset }
         // Roles of the default tenant may be named anywhere, those of others there and in their own.
         let all = principals.tenants.map(\.name)
         let tenants = user.tenant == TenantRecord.defaultName ? all : [user.tenant, TenantRecord.defaultName]
@@ -308,7 +308,9 @@ package final class TenantService: TenantKeeper {
     /// In databases of these tenants that this process can ask.
     package func ownObject(naming role: String, in tenants: [String]) throws(LeibrixError) -> String? {
         for tenant in principals.tenants where tenants.contains(tenant.name) {
-            if let dataset = dataset(naming: role, of: tenant.name) { return dataset }
+            // The asker has looked at the datasets of the role's own tenant.
+            let isOwn: Bool = principals.user(role)?.tenant == tenant.name
+            if !isOwn, let dataset = dataset(naming: role, of: tenant.name) { return dataset }
             for database in [nil] + tenant.databases.map({ Optional($0.name) }) {
                 // Nobody has ever defined anything where there are no files.
                 guard Files.exists(DataLayout.folder(of: tenant.name, database: database, directory)) else { continue }

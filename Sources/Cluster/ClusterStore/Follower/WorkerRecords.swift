@@ -35,14 +35,8 @@ struct WorkerRecords: Sendable {
         let records: [ControlRecord] =
             own.tenants.values.map { .tenant($0) } + own.users.values.map { .user($0) } + own.catalogs.values.map { .catalog($0) }
             + own.datasets.values.map { .dataset($0) } + own.settings.map { .setting(name: $0, value: $1) }
-        for record in records { known[record.key.path] = Self.definition(record).etcdValue }
+        for record in records { known[record.key.path] = record.definition.etcdValue }
         apply(records.map { .put($0) } + own.epochs.map { .put(.epoch($0)) })
-    }
-
-    /// Without what a worker has loaded of it.
-    static func definition(_ record: ControlRecord) -> ControlRecord {
-        guard case .dataset(let dataset) = record else { return record }
-        return .dataset(DatasetRecord(spec: dataset.spec, createdMicros: dataset.createdMicros))
     }
 
     // MARK: - This worker's writes
@@ -82,7 +76,13 @@ struct WorkerRecords: Sendable {
             let isPart: Bool = record.spec.binding != defined.spec.binding || isTransaction
             let (own, known): (DatasetAccess, DatasetAccess) = (record.spec.access, defined.spec.access)
             let isRival: Bool = own.version == known.version && own != known && !withEpochs.contains(record.spec.key)
-            guard !isRival, !isPart || !hasNewerAccess(than: record) else {
+            // Only a load may bring old rights along: anything else would be acknowledged, and not stored.
+            let isLoad: Bool =
+                withEpochs.contains(record.spec.key)
+                || datasets[record.spec.key].map {
+                    ($0.sourceMark, $0.flippedMicros) != (record.sourceMark, record.flippedMicros)
+                } == true
+            guard !isRival, isLoad && !isPart || !hasNewerAccess(than: record) else {
                 throw LeibrixError(
                     .serializationFailure, "the privileges of dataset \"\(record.spec.name)\" were changed meanwhile",
                     hint: "Run the statement again.")
@@ -127,7 +127,7 @@ struct WorkerRecords: Sendable {
             case .put(.epoch), .delete(.epoch): return nil
             case .put(.dataset(let record)) where hasNewerAccess(than: record): return nil
             case .put(let record):
-                let (path, value) = (record.key.path, Self.definition(record).etcdValue)
+                let (path, value) = (record.key.path, record.definition.etcdValue)
                 return known[path] == value ? nil : LeaderRequest.Definition(path: path, value: value, was: known[path])
             case .delete(let key): return known[key.path].map { LeaderRequest.Definition(path: key.path, value: nil, was: $0) }
             }

@@ -143,10 +143,12 @@ public final class WorkerStore: ControlStore, ClusterMember {
     @discardableResult
     public func commit(_ wanted: [ControlWrite]) throws(LeibrixError) -> Int64 {
         let (writes, definitions) = try state.withLock { (state) throws(LeibrixError) in
-            let reconciled = try state.reconciled(wanted)
+            let reconciled = try state.reconciled(wanted.filter { $0.homeReplacement == nil })
             return (reconciled, state.definitions(in: reconciled))
         }
-        if !definitions.isEmpty { try define(definitions) }
+        if !definitions.isEmpty {
+            try define(definitions, home: wanted.firstNonNil { LeaderRequest.Definition(home: $0) })
+        }
         if case let proposals = state.withLock({ $0.proposals(in: writes) }), !proposals.isEmpty {
             for proposal in proposals where !mayLoad(proposal.dataset) {
                 throw LeibrixError(
@@ -163,10 +165,13 @@ public final class WorkerStore: ControlStore, ClusterMember {
         return revision
     }
 
-    private func define(_ definitions: [LeaderRequest.Definition]) throws(LeibrixError) {
+    private func define(_ definitions: [LeaderRequest.Definition], home: LeaderRequest.Definition?)
+        throws(LeibrixError)
+    {
         let pending = definitions.filter { $0.path.split(separator: "/").dropFirst(2).first == "datasets" }
         state.withLock { $0.pending += pending }
-        let answer = EtcdControlStore.caught { () throws(LeibrixError) in try tie.ask(.define(definitions)) }
+        let request: LeaderRequest = .define(definitions + (home.map { [$0] } ?? []))
+        let answer = EtcdControlStore.caught { () throws(LeibrixError) in try tie.ask(request) }
         try state.withLock { (state) throws(LeibrixError) in
             state.pending.removeAll(where: pending.contains)
             // The news of the change came first: it is made, even if the answer was lost.

@@ -5,7 +5,7 @@ public import EtcdClient
 /// A home as the store has it, and the right to replace exactly that. Every call blocks.
 public struct StoredHome: Sendable {
     public private(set) var record: HomeRecord?
-    private var revision: Int64
+    package private(set) var revision: Int64
     private let key: String
     private let client: EtcdClient
 

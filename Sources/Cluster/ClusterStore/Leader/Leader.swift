@@ -182,7 +182,7 @@ final class Leader: Sendable {
             let worker = String(request.key.dropFirst(keys.requests.count).prefix { $0 != "/" })
             if let refusal = state.withLock({ $0.refusals[worker] }) { throw refusal }
             switch LeaderRequest(request.value) {
-            case .define(let definitions): return try records.define(definitions, keys)
+            case .define(let definitions): return try records.define(withHomes: definitions, store)
             case .ready(let proposals): return try records.ready(all: proposals, keys, floor: store.fence, from: worker)
             case nil: throw LeibrixError(.protocolViolation, "the request cannot be read", hint: "Bring all masters and workers to one version.")
             }
@@ -194,7 +194,7 @@ final class Leader: Sendable {
             // The answer lives as long as who asked: both hang on one lease.
             _ = try store.commit(
                 [], change.operations + [.delete(.key(request.key)), .put(key, answer.text, lease: request.lease)],
-                given: [.createRevision(request.key, request.createRevision)])
+                given: [.createRevision(request.key, request.createRevision)] + change.conditions)
         } catch {
             // It was answered before, or taken back, or its worker's lease has ended.
             guard [.internal, .cancelled].contains(error.code) else { throw error }

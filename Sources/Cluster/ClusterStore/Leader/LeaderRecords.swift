@@ -19,6 +19,7 @@ struct LeaderRecords: Sendable {
     /// What is to be written, and then to be told to `done`.
     struct Change: Sendable {
         var operations: [EtcdOperation] = []
+        var conditions: [EtcdCompare] = []
         fileprivate var values: [String: String?] = [:]
         fileprivate var sets: [TenantName: EpochSet?] = [:]
         fileprivate var placements: [TenantName: SpreadPlacement?] = [:]

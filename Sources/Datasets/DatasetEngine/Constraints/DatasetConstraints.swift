@@ -7,29 +7,42 @@ internal import ProcessLink
 /// throwing.
 package struct DatasetConstraints: Sendable {
     private let engine: DatasetEngine
+    private let draft: DefinitionDraft?
     private let check: @Sendable () throws(LeibrixError) -> Void
 
-    package init(_ engine: DatasetEngine, check: @escaping @Sendable () throws(LeibrixError) -> Void = {}) {
-        (self.engine, self.check) = (engine, check)
+    package init(
+        _ engine: DatasetEngine, in draft: DefinitionDraft? = nil,
+        check: @escaping @Sendable () throws(LeibrixError) -> Void = {}
+    ) {
+        (self.engine, self.draft, self.check) = (engine, draft, check)
     }
 
-    /// Throws `constraint` for rows that violate a primary key.
+    /// Throws `constraint` for rows that violate a primary key. Those of a draft's dataset are checked when they load.
     package func add(_ constraint: DatasetConstraint, to key: TenantName) async throws(LeibrixError) {
-        guard constraint.isPrimary else {
+        let isNew: Bool = try draft?.creates(engine.requireRecord(key, in: draft).spec.name) == true
+        guard constraint.isPrimary, !isNew else {
             try constraint.requireColumns(in: try await columns(of: key))
             return try await change(key) { (spec) throws(LeibrixError) in try spec.add(constraint) }
         }
         // No refresh may bring rows between the validation and the commit.
         try await engine.holdLane(key, check: check)
         // Its snapshot keeps the segment files. If it is dropped meanwhile, the name may be another dataset's.
-        let dataset = try engine.requireDataset(key)
+        var dataset = try engine.requireDataset(key)
         defer {
             if (try? engine.requireDataset(key, generation: dataset.generation)) != nil { engine.releaseLane(key) }
         }
+        dataset.record.spec = try engine.requireRecord(key, in: draft).spec
         try await validate(constraint, of: dataset)
-        try await change(key) { (spec) throws(LeibrixError) in
-            _ = try engine.requireDataset(key, generation: dataset.generation)
-            try spec.add(constraint)
+        let (id, flippedMicros): (Int64, Int64?) = (dataset.record.id, dataset.record.flippedMicros)
+        try await engine.alter(key, in: draft) { (record) throws(LeibrixError) in
+            // A transaction does not hold refreshes back until its commit.
+            guard record.id == id, record.flippedMicros == flippedMicros else {
+                throw LeibrixError(
+                    .serializationFailure,
+                    "dataset \"\(record.spec.qualifiedName)\" got other rows after its new key was checked",
+                    hint: "Run the transaction again, or add the key in a query of its own.")
+            }
+            try record.spec.add(constraint)
         }
     }
 
@@ -60,8 +73,6 @@ package struct DatasetConstraints: Sendable {
 
     package func drop(_ name: String, of key: TenantName) async throws(LeibrixError) {
         try await change(key) { $0.dropConstraint(named: name) }
-        // The key may be what failed the last load.
-        if engine.failure(of: key) != nil { engine.request(key, isForced: false, waiter: nil) }
     }
 
     /// Points the declared foreign keys at a dataset's new name. The rename stands, also where one cannot follow.
@@ -86,20 +97,15 @@ package struct DatasetConstraints: Sendable {
     private func change(_ key: TenantName, _ body: @escaping @Sendable (inout DatasetSpec) throws(LeibrixError) -> Void)
         async throws(LeibrixError)
     {
-        try await engine.update(key) { (spec) throws(LeibrixError) in
-            var spec = spec
-            try body(&spec)
-            return spec
-        }
-        try await engine.ddlPool.run { [engine] () throws(LeibrixError) in engine.announceDescriptions(of: key.tenant) }
+        try await engine.alter(key, in: draft) { (record) throws(LeibrixError) in try body(&record.spec) }
     }
 
     /// Waits for the first load where only that tells them.
     private func columns(of key: TenantName) async throws(LeibrixError) -> [ColumnDefinition] {
-        if try engine.requireDataset(key).record.knownColumns.isEmpty {
+        if try engine.requireRecord(key, in: draft).knownColumns.isEmpty {
             try await engine.waitForRefresh(tenant: key.tenant, name: key.name, check: check)
         }
-        let columns = try engine.requireDataset(key).record.knownColumns
+        let columns = try engine.requireRecord(key, in: draft).knownColumns
         guard columns.isEmpty else { return columns }
         throw LeibrixError(
             .notReady, "the columns of dataset \"\(DatasetName(key: key.name))\" are not known yet",

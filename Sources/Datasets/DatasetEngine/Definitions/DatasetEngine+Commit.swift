@@ -1,6 +1,7 @@
 // Catalogs and datasets change in transactions. A statement adds its change to a draft. The commit applies all changes
 // to the current records, stores the difference in one commit of the control store, and shows it in one publication.
 // A call without a draft is a transaction by itself.
+internal import Acceleration
 package import Base
 package import Catalog
 package import ControlStore
@@ -49,19 +50,37 @@ extension DatasetEngine {
         try draft.append(change, giving: result)
     }
 
-    /// Throws what a commit would throw now, unless the store fails.
-    package func check(_ draft: DefinitionDraft, of tenant: String) throws(LeibrixError) {
-        var trial: TenantDefinitions = definitions(of: tenant, in: nil)
-        for change in draft.changes { try trial.apply(change) }
+    /// Changes what the epochs do not depend on.
+    func alter(
+        _ key: TenantName, in draft: DefinitionDraft?,
+        _ change: @escaping @Sendable (inout DatasetRecord) throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) {
+        let found: DatasetRecord = try requireRecord(key, in: draft)
+        try await stage(.alter(found) { (own, _) throws(LeibrixError) in try change(&own) }, of: key.tenant, in: draft)
     }
 
-    package func commit(_ draft: DefinitionDraft, of tenant: String, storing: Storing?) async throws(LeibrixError) {
-        try await commit(draft.changes, of: tenant, storing: storing)
+    /// `yielded` are the names of dropped datasets that `storing` gives to tables or views.
+    package func commit(
+        _ draft: DefinitionDraft, of tenant: String, yielding yielded: [String] = [], storing: Storing?
+    ) async throws(LeibrixError) {
+        try await commit(draft.changes, of: tenant, yielding: yielded, storing: storing)
     }
 
-    private func commit(_ changes: [DefinitionChange], of tenant: String, storing: Storing?)
-        async throws(LeibrixError)
-    {
+    /// After the commit: waits for the rollups and enum types of the datasets that it has changed.
+    package func settle(_ draft: DefinitionDraft) async {
+        var altered: Set<TenantName> = []
+        for change in draft.changes {
+            if case .replace(_, let next, _) = change { await renewTypes(for: next) }
+            guard case .alter(let found, _) = change, altered.insert(found.spec.key).inserted,
+                let now = record(found.spec.key), now.spec.rollups != found.spec.rollups
+            else { continue }
+            try? await accelerator.catchUp(now.accelerationID)
+        }
+    }
+
+    private func commit(
+        _ changes: [DefinitionChange], of tenant: String, yielding yielded: [String] = [], storing: Storing?
+    ) async throws(LeibrixError) {
         try await ddlPool.run { [self] () throws(LeibrixError) in
             var (difference, gone): (DefinitionDifference, [DatasetState]) = (DefinitionDifference(), [])
             try revising { () throws(LeibrixError) in
@@ -71,14 +90,29 @@ extension DatasetEngine {
                     for change in changes { try after.apply(change) }
                     difference = DefinitionDifference(from: before, to: after)
                     let writes: [ControlWrite] = try writes(for: difference)
-                    if let storing { try storing(writes) } else if !writes.isEmpty { try store.commit(writes) }
+                    try withdrawing(yielded.compactMap { before.dataset(named: $0)?.spec }) { () throws(LeibrixError) in
+                        if let storing { try storing(writes) } else if !writes.isEmpty { try store.commit(writes) }
+                    }
                     guard !writes.isEmpty else { return }
                     let now: Int64 = steadyMS
                     gone = redefine(in: tenant, removing: difference.removed) { difference.apply(to: &$0, nowMS: now) }
                 }
             }
             endWork(of: gone)
+            if !difference.reconfigured.isEmpty { updateAccelerator() }
             startLoads(after: difference, of: tenant)
+        }
+    }
+
+    /// The engine has one relation of each name, so these datasets lose theirs first. They get it back if `body` fails.
+    private func withdrawing(_ specs: [DatasetSpec], _ body: () throws(LeibrixError) -> Void) throws(LeibrixError) {
+        guard !specs.isEmpty else { return try body() }
+        var unnamed: [DatasetSpec] = specs
+        for place in unnamed.indices { unnamed[place].binding.standing = .outgoing }
+        rebind(unnamed)
+        do throws(LeibrixError) { try body() } catch {
+            if error.sqlState != LeibrixError.unfinishedCommitState { rebind(specs) }
+            throw error
         }
     }
 
@@ -107,6 +141,8 @@ extension DatasetEngine {
         for (old, new) in difference.reconfigured
         where new.retain != nil || new.loadOptions != old.loadOptions
             || failure(of: new.key)?.code == .incompatibleSchema
+            // A key that is gone may be what failed the last load.
+            || failure(of: new.key) != nil && new.allConstraints.count < old.allConstraints.count
         {
             due += ([new] + new.shards).map(\.key)
         }

@@ -28,14 +28,24 @@ public final class DefinitionDraft: Sendable {
     /// Whether it has more than grants and policies.
     package var changesDefinitions: Bool { changes.contains { if case .changeAccess = $0 { false } else { true } } }
 
-    /// The names of the datasets that it drops, even if it gives one to a new dataset.
+    /// The names of the datasets that it drops or replaces, even if it gives one to a new dataset.
     package var droppedNames: [String] {
-        changes.compactMap { if case .drop(let record) = $0 { record.spec.name } else { nil } }
+        changes.compactMap { change in
+            switch change {
+            case .drop(let record), .replace(let record, _, _): record.spec.name
+            default: nil
+            }
+        }
     }
 
-    /// Whether a dataset of this name is one that it creates.
+    /// Whether a dataset of this name is one that it creates or replaces.
     package func creates(_ name: String) -> Bool {
-        changes.contains { if case .create(let record) = $0 { record.spec.name == name } else { false } }
+        changes.contains { change in
+            switch change {
+            case .create(let record), .replace(let record, _, _): record.spec.name == name
+            default: false
+            }
+        }
     }
 
     /// Keeps the first `count` changes.

@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import ColumnBinding
 
 /// One statement's change of a catalog or dataset. It is checked when the statement runs, and applied again at the
 /// commit, to the records of that moment.
@@ -15,6 +16,8 @@ enum DefinitionChange: Sendable {
     case alter(DatasetRecord, Alteration)
     case changeAccess(DatasetRecord, @Sendable (inout DatasetAccess) throws(LeibrixError) -> Void)
     case drop(DatasetRecord)
+    /// The new version is a dataset with another id, which has no rows until it has loaded.
+    case replace(DatasetRecord, by: NextVersion, id: Int64)
 }
 
 /// A tenant's catalogs and datasets as a value, without shards.
@@ -66,7 +69,24 @@ struct TenantDefinitions: Sendable {
             guard spec.isNamed else { return }
             keysByName[spec.name] = nil
             for key in datasets.compactMap({ $1.id == found.id ? $0 : nil }) { datasets[key] = nil }
+        case .replace(let found, let next, let id): try replace(found, by: next, id: id)
         }
+    }
+
+    private mutating func replace(_ found: DatasetRecord, by next: NextVersion, id: Int64) throws(LeibrixError) {
+        let old: DatasetRecord = try unreplaced(found)
+        guard old.spec.version == found.spec.version, old.lineage.hasIDs(of: found.lineage) else {
+            throw Self.changed("dataset", found.spec.name)
+        }
+        guard catalogs[next.spec.catalog] != nil else { throw undefined(catalog: next.spec.catalog) }
+        var spec: DatasetSpec = old.spec.replaced(by: next.spec, revision: 0)
+            .followingRenames(to: next.spec.checkedColumns)
+        spec.keepIndexes(on: next.columns)
+        spec.checkedColumns?.origins.lineage.firstDatasetID = old.boundID
+        var new = DatasetRecord(spec: spec, columns: next.columns, createdMicros: id)
+        new.origins = spec.checkedColumns?.origins ?? new.origins
+        try apply(.drop(old))
+        try create(new)
     }
 
     private mutating func create(_ record: DatasetRecord) throws(LeibrixError) {

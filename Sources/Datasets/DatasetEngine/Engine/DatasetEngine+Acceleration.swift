@@ -6,7 +6,7 @@ public import Catalog
 internal import ColumnStore
 internal import Columnar
 internal import ControlStore
-internal import DuckDBKit
+package import DuckDBKit
 internal import Platform
 
 extension DatasetEngine {
@@ -34,18 +34,19 @@ extension DatasetEngine {
         }
     }
 
-    /// Declares a rollup, or drops it with nil, and waits until this process has built it. One that cannot be built is
-    /// not kept. Throws `undefinedDataset`, `limitExceeded` and `invalidOption`.
-    public func setRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on key: TenantName)
-        async throws(LeibrixError)
-    {
+    /// Declares a rollup, or drops it with nil. Without a draft it waits until this process has built it, and one that
+    /// cannot be built is not kept. Throws `undefinedDataset`, `limitExceeded` and `invalidOption`.
+    public func setRollup(
+        _ rollup: DatasetSpec.Rollup?, named name: String, on key: TenantName, in draft: DefinitionDraft? = nil
+    ) async throws(LeibrixError) {
         try ObjectName.check(name, kind: "rollup")
-        try await ddlPool.run { [self] () throws(LeibrixError) in
-            try revising { () throws(LeibrixError) in
-                try committing { () throws(LeibrixError) in try commitRollup(rollup, named: name, on: key) }
-            }
-            updateAccelerator()
+        try await alter(key, in: draft) { (record) throws(LeibrixError) in
+            record.spec.rollups[name] = rollup
+            guard record.spec.rollups.count > Self.rollupsPerDatasetMax else { return }
+            throw LeibrixError(
+                .limitExceeded, "a dataset has at most \(Self.rollupsPerDatasetMax) rollups", hint: "Drop one.")
         }
+        guard draft == nil else { return }
         let id = try requireDataset(key).record.accelerationID
         try await accelerator.catchUp(id)
         guard rollup != nil, let reason = accelerator.failure(ofRollup: name, dataset: id) else { return }
@@ -55,22 +56,12 @@ extension DatasetEngine {
             hint: "Its expressions must work on every row, and its groups must fit the spare dataset_memory.")
     }
 
-    private func commitRollup(_ rollup: DatasetSpec.Rollup?, named name: String, on key: TenantName)
-        throws(LeibrixError)
-    {
-        var spec = try requireWhole(key)
-        spec.rollups[name] = rollup
-        guard spec.rollups.count <= Self.rollupsPerDatasetMax else {
-            throw LeibrixError(
-                .limitExceeded, "a dataset has at most \(Self.rollupsPerDatasetMax) rollups", hint: "Drop one.")
-        }
-        var records: [DatasetRecord] = []
-        for spec in [spec] + spec.shards {
-            records.append(try requireDataset(spec.key).record)
-            records[records.count - 1].spec = spec
-        }
-        try store.commit(records.map { .put(.dataset($0)) })
-        state.withLock { for record in records { $0.datasets[record.spec.key]?.record.spec = record.spec } }
+    /// A dataset that has not loaded yet as a relation without rows, against which a rollup's query can be bound.
+    package func emptyRelation(of key: TenantName, in draft: DefinitionDraft?) throws(LeibrixError) -> RelationChange? {
+        var record: DatasetRecord = try requireRecord(key, in: draft)
+        if record.columns.isEmpty { record.columns = record.spec.checkedColumns?.columns ?? [] }
+        guard !record.columns.isEmpty else { return nil }
+        return .put(dataset: record.spec.name, try Self.snapshot(record, []) {})
     }
 }
 

@@ -10,52 +10,45 @@ extension DatasetEngine {
     /// Waits for the first load, which tells the columns. Throws `notReady`, `undefinedColumn`, `notSupported` for the
     /// column's type, `duplicateRelation` and `limitExceeded`.
     public func createIndex(
-        _ name: String, on key: TenantName, column: String, check: @escaping @Sendable () throws(LeibrixError) -> Void
+        _ name: String, on key: TenantName, column: String, in draft: DefinitionDraft? = nil,
+        check: @escaping @Sendable () throws(LeibrixError) -> Void
     ) async throws(LeibrixError) {
         try ObjectName.check(name, kind: "relation")
-        if record(key)?.columns.isEmpty == true {
+        if try requireRecord(key, in: draft).columns.isEmpty {
             try await waitForRefresh(tenant: key.tenant, name: key.name, check: check)
         }
-        try await updateIndexes(of: key) { [self] (spec) throws(LeibrixError) in
-            let neighbours = datasets(tenant: key.tenant).map(\.spec)
-            let schema = spec.qualifiedName.schema
-            guard !neighbours.contains(where: { $0.qualifiedName.schema == schema && $0.indexes[name] != nil }) else {
+        let record: DatasetRecord = try requireRecord(key, in: draft)
+        let (schema, column): (String, String) = (record.spec.qualifiedName.schema, try indexable(column, of: record))
+        let neighbours: [DatasetSpec] = datasets(tenant: key.tenant, in: draft).map(\.spec)
+        let isTaken: Bool = neighbours.contains { $0.qualifiedName.schema == schema && $0.indexes[name] != nil }
+        try await alter(key, in: draft) { (record) throws(LeibrixError) in
+            guard !isTaken, record.spec.indexes[name] == nil else {
                 throw LeibrixError(
                     .duplicateRelation, "relation \"\(name)\" already exists", hint: "Choose another name.")
             }
-            guard spec.indexes.count < Self.indexesPerDatasetMax else {
+            guard record.spec.indexes.count < Self.indexesPerDatasetMax else {
                 throw LeibrixError(
                     .limitExceeded, "a dataset has at most \(Self.indexesPerDatasetMax) declared indexes",
                     hint: "Drop one.")
             }
-            spec.indexes[name] = try indexableColumn(column, of: spec)
+            record.spec.indexes[name] = column
         }
     }
 
-    public func dropIndex(_ name: String, of key: TenantName) async throws(LeibrixError) {
-        try await updateIndexes(of: key) { $0.indexes[name] = nil }
-    }
-
-    func updateIndexes(
-        of key: TenantName, _ change: @escaping @Sendable (inout DatasetSpec) throws(LeibrixError) -> Void
-    ) async throws(LeibrixError) {
-        try await update(key) { (spec) throws(LeibrixError) in
-            var spec = spec
-            try change(&spec)
-            return spec
-        }
-        try await ddlPool.run { [self] () throws(LeibrixError) in
-            updateAccelerator()
-            announceDescriptions(of: key.tenant)
-        }
+    public func dropIndex(_ name: String, of key: TenantName, in draft: DefinitionDraft? = nil)
+        async throws(LeibrixError)
+    {
+        try await alter(key, in: draft) { $0.spec.indexes[name] = nil }
     }
 
     /// The column's name as the dataset spells it.
-    private func indexableColumn(_ name: String, of spec: DatasetSpec) throws(LeibrixError) -> String {
-        let known = ([spec] + spec.shards).compactMap { record($0.key)?.columns }
+    private func indexable(_ name: String, of record: DatasetRecord) throws(LeibrixError) -> String {
+        let known: [[ColumnDefinition]] =
+            [record.columns] + record.spec.shards.compactMap { self.record($0.key)?.columns }
+            + [record.spec.checkedColumns?.columns ?? []]
         guard let columns = known.first(where: { !$0.isEmpty }) else {
             throw LeibrixError(
-                .notReady, "the columns of dataset \"\(spec.qualifiedName)\" are not known yet",
+                .notReady, "the columns of dataset \"\(record.spec.qualifiedName)\" are not known yet",
                 hint: "Create the index when the dataset is READY.")
         }
         guard let column = try? EpochKeys.column(name, columns) else {

@@ -27,7 +27,7 @@ extension DatasetEngine {
     }
 
     package func setSourceIndexes(_ columns: [String], of key: TenantName) async throws(LeibrixError) {
-        try await updateIndexes(of: key) { $0.sourceIndexes = columns }
+        try await alter(key, in: nil) { $0.spec.sourceIndexes = columns }
     }
 }
 

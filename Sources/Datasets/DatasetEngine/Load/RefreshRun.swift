@@ -145,6 +145,7 @@ struct RefreshRun: Sendable {
             }
             let asked = dataset.fullRefreshes.asked
             engine.state.withLock { $0.datasets[key]?.fullRefreshes.done = asked }
+            MissedColumns(engine: engine, key: key).forget()
         } catch  where isUpgradeCheck && planned.isEmpty {
             engine.endLoad(loadID, phase: nil)
             postponeUpgradeCheck(error)
@@ -157,6 +158,7 @@ struct RefreshRun: Sendable {
                 return try run.load()
             }
             let failure: LeibrixError = if case .failure(let refusal) = next { refusal } else { error }
+            if replacement == nil { MissedColumns(engine: engine, key: key).note(after: failure) }
             recordFailure(failure, planned: planned, loadID: loadID)
             throw failure
         }

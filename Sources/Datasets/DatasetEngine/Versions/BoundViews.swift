@@ -21,6 +21,8 @@ final class BoundViews: PublicationFilter {
         /// By scan token: the views that open transactions have defined.
         var overlays: [UInt64: [DatasetName: View]] = [:]
         var engineNames: [String: String] = [:]
+        /// By scan token: the datasets that open transactions have dropped, or put a stand-in for.
+        var ownDatasets: [UInt64: [DatasetName: RelationColumns?]] = [:]
     }
 
     private let state = Lock<State>(State())
@@ -30,7 +32,7 @@ final class BoundViews: PublicationFilter {
     {
         try state.withLock { (state) throws(LeibrixError) -> UInt64 in
             var (next, amended): (State, Publication) = (state, publication)
-            next.overlays[publication.ended] = nil
+            (next.overlays[publication.ended], next.ownDatasets[publication.ended]) = (nil, nil)
             if publication.overlay == 0 {
                 amended.changes = Self.changes(for: publication, &next)
             } else {
@@ -38,7 +40,7 @@ final class BoundViews: PublicationFilter {
             }
             // An overlay cannot change in the same moment, so its views fail from just before.
             for (token, views) in next.overlays where next.datasets != state.datasets {
-                let outdated: [View] = views.values.filter { Self.text(of: $0, next) != $0.published }
+                let outdated: [View] = views.values.filter { Self.text(of: $0, next, overlay: token) != $0.published }
                 if !outdated.isEmpty { _ = try apply(Publication(outdated.map(Self.conflict), overlay: token)) }
             }
             let version: UInt64 = try apply(amended)
@@ -62,11 +64,7 @@ final class BoundViews: PublicationFilter {
                 continue
             }
             changes.append(change)
-            var columns: RelationColumns?
-            if case .put(_, _, let snapshot) = change, let ids = snapshot.columnIDs as? DatasetColumnIDs {
-                columns = RelationColumns(
-                    dataset: name, id: ids.dataset, names: snapshot.columns.map(\.name), ids.lineage)
-            }
+            let columns: RelationColumns? = change.datasetColumns
             guard state.datasets[key] != columns else { continue }
             state.datasets[key] = columns
             if columns != nil { changedNames.append(key.name) }
@@ -88,6 +86,10 @@ final class BoundViews: PublicationFilter {
 
     private static func changes(forOverlay publication: Publication, _ state: inout State) -> [RelationChange] {
         var changes: [RelationChange] = []
+        for change in publication.changes
+        where change.datasetColumns != nil || state.datasets[change.relation.folded] != nil {
+            state.ownDatasets[publication.overlay, default: [:]][change.relation.folded] = .some(change.datasetColumns)
+        }
         for change in publication.changes {
             guard case .view(_, _, let query) = change else {
                 changes.append(change)
@@ -98,19 +100,19 @@ final class BoundViews: PublicationFilter {
             // The committed view is the one that fits the transaction's snapshot.
             let isHidden: Bool = changes.contains { $0.relation.folded == key }
             if state.views[key]?.query == query, !isHidden { continue }
-            view.published = text(of: view, state)
+            view.published = text(of: view, state, overlay: publication.overlay)
             state.overlays[publication.overlay, default: [:]][key] = view
             changes.append(.view(schema: view.name.schema, name: view.name.name, query: view.published))
         }
         return changes
     }
 
-    private static func text(of view: View, _ state: State) -> String {
+    private static func text(of view: View, _ state: State, overlay: UInt64 = 0) -> String {
         let bindings = ColumnBindings(
             ofView: view.query, among: state.datasets.values.filter { $0.lineage?.firstNames != nil })
         return bindings.applied(
             to: view.query, of: "view \"\(view.name.name)\"", .whereNeeded, engineNames: state.engineNames
-        ) { state.datasets[$0.folded] }
+        ) { state.ownDatasets[overlay]?[$0.folded] ?? state.datasets[$0.folded] }
     }
 
     private static func conflict(_ view: View) -> RelationChange {
@@ -127,10 +129,17 @@ struct DatasetColumnIDs: Sendable {
     let dataset: Int64
     let lineage: ColumnLineage
 
-    init(_ record: DatasetRecord) { (dataset, lineage) = (record.id, record.lineage) }
+    init(_ record: DatasetRecord) { (dataset, lineage) = (record.boundID, record.lineage) }
 }
 
 extension RelationChange {
+    fileprivate var datasetColumns: RelationColumns? {
+        guard case .put(_, _, let snapshot) = self, let ids = snapshot.columnIDs as? DatasetColumnIDs else {
+            return nil
+        }
+        return RelationColumns(dataset: relation, id: ids.dataset, names: snapshot.columns.map(\.name), ids.lineage)
+    }
+
     fileprivate var relation: DatasetName {
         switch self {
         case .put(let schema, let name, _), .drop(let schema, let name), .view(let schema, let name, _),

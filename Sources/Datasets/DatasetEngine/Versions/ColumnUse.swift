@@ -1,5 +1,6 @@
 internal import Base
-internal import Catalog
+package import Catalog
+internal import ColumnBinding
 internal import Columnar
 
 /// Something that knows columns of a dataset by their names.
@@ -23,6 +24,8 @@ package struct ColumnUse: Sendable {
     private var names: Set<String>
     /// Its texts, folded, which may name labels of enums and nested fields.
     private var strings: [String]
+    /// The folded names that find their columns also after a rename.
+    private var followed: Set<String> = []
 
     package init(_ owner: String, _ kind: Kind, columns: [String], strings: [String] = []) {
         (self.owner, self.kind, names) = (owner, kind, Set(columns.map(ColumnDefinition.folded)))
@@ -58,11 +61,36 @@ package struct ColumnUse: Sendable {
         ColumnUse(owner, kind, columns: Array(names), strings: strings)
     }
 
+    package mutating func follow(_ columns: [String]) { followed.formUnion(columns.map(ColumnDefinition.folded)) }
+
+    func follows(_ name: String) -> Bool { followed.contains(name) }
+
+    /// With the names that its columns have after `renames`.
+    func following(_ renames: [String: String]) -> ColumnUse {
+        var use: ColumnUse = self
+        let current: [String] = followed.compactMap { renames[$0].map(ColumnDefinition.folded) }
+        use.followed.formUnion(current.filter { !names.contains($0) })
+        use.names.formUnion(current)
+        return use
+    }
+
     mutating func exclude(_ folded: Set<String>) { names.subtract(folded) }
 
     /// Makes it rely on all that `other` names too.
     package mutating func include(_ other: ColumnUse) {
         names.formUnion(other.names)
         strings += other.strings
+        followed.formUnion(other.followed)
+    }
+}
+
+extension ColumnUse {
+    /// Of a policy on another relation than `dataset`. It follows renames of the columns that it reads there itself.
+    package init(_ owner: String, _ condition: TablePolicy.Condition, reading dataset: DatasetName) {
+        self.init(owner, .condition, sql: condition.text)
+        for read in condition.dependencies
+        where read.kind == .dataset && DatasetName(schema: read.schema, name: read.name).folded == dataset.folded {
+            follow(read.columns?.map(\.name) ?? [])
+        }
     }
 }

@@ -52,7 +52,7 @@ extension DatasetEngine {
     func migratedVersion(of key: TenantName, _ call: LoaderCall) throws(LeibrixError) -> NextVersion {
         let record: DatasetRecord = try requireDataset(key).record
         let whole: DatasetRecord = try requireDataset(record.spec.wholeKey ?? key).record
-        let found = try loader.check(whole.spec, requireCatalog(whole.spec.catalog), call)
+        let found = try loader.check(whole.spec.withoutKeys, requireCatalog(whole.spec.catalog), call)
         let columns: SourceColumns = try admitColumns(found.columns, after: record, by: .migration)
         var spec: DatasetSpec = whole.spec
         spec.advance(revision: max(nowMicros, spec.revision + 1), schema: found.schema, columns: columns)
@@ -93,9 +93,10 @@ extension DatasetEngine {
         guard migration.mayChangeMeaning else { return result }
         // Rights are rewritten only by the commit of a new version.
         let next: DatasetSpec = cause == .load ? spec : spec.followingRenames(to: result)
-        let others: [ColumnUse] = try observer.withLock { $0 }?.columnUses(of: next) ?? []
+        var others: [ColumnUse] = try observer.withLock { $0 }?.columnUses(of: next) ?? []
         let renamed: Set<String> = cause == .load ? [] : Set(result.renames.keys)
-        let own: ColumnUse = if case .alteration(let altered) = cause { altered.ownUse } else { spec.ownUse }
+        let own: ColumnUse = if case .alteration(let altered) = cause { altered.ownUse } else { next.ownUse }
+        others += datasets(tenant: spec.tenant).flatMap { $0.spec.foreignKeyUses(of: spec) }
         try migration.requireSafe(for: next.policyUses(apartFrom: renamed) + next.grantUses + [own] + others)
         return result
     }
@@ -116,7 +117,30 @@ extension DatasetSpec {
     mutating func advance(revision: Int64, schema: SourceSchema?, columns: SourceColumns?) {
         (self.revision, reloadedRevision, checkedColumns) = (revision, nil, columns)
         version += 1
+        self = followingRenames(to: columns)
         adopt(schema)
+    }
+
+    /// For a look at the source: a key may have a name that the next version renames.
+    var withoutKeys: DatasetSpec {
+        var spec: DatasetSpec = self
+        spec.constraints = []
+        return spec
+    }
+
+    /// Its foreign keys on a declared key of `other`. They are in another record than that key.
+    fileprivate func foreignKeyUses(of other: DatasetSpec) -> [ColumnUse] {
+        guard name != other.name, other.constraints.contains(where: \.isPrimary) else { return [] }
+        return constraints.filter { $0.referencedTable == [other.qualifiedName.schema, other.qualifiedName.name] }.map {
+            ColumnUse("foreign key \($0.name) of \(qualifiedName)", .option, columns: $0.referencedColumns)
+        }
+    }
+
+    /// As far as they concern another dataset, which they read in subqueries.
+    package func policyUses(reading dataset: DatasetName) -> [ColumnUse] {
+        access.conditions.sorted { $0.key < $1.key }.map { name, condition in
+            ColumnUse("policy \(name) on \(qualifiedName)", condition, reading: dataset)
+        }
     }
 
     package var policyUses: [ColumnUse] { policyUses(apartFrom: []) }

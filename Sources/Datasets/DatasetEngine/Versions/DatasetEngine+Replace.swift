@@ -27,12 +27,14 @@ package struct NextVersion: Sendable {
 extension DatasetEngine {
     /// Checks a definition for CREATE OR REPLACE, or with `isAlteration` for ALTER DATASET … SET.
     package func nextVersion(
-        of key: TenantName, source: [String], options: [SpecOption], isAlteration: Bool, check: @escaping StopCheck
+        of key: TenantName, source: [String], options: [SpecOption], isAlteration: Bool,
+        in draft: DefinitionDraft? = nil, check: @escaping StopCheck
     ) async throws(LeibrixError) -> NextVersion {
-        let (record, failure): (DatasetRecord, LeibrixError?) = (try requireUnreplaced(key).record, failure(of: key))
+        let record: DatasetRecord = try draft == nil ? requireUnreplaced(key).record : requireRecord(key, in: draft)
+        let failure: LeibrixError? = failure(of: key)
         let old: DatasetSpec = record.spec
         var asked = try DatasetSpec.make(tenant: key.tenant, name: old.name, source: source, options: options)
-        let catalog: CatalogSpec = try requireCatalog(asked.catalog)
+        let catalog: CatalogSpec = try requireCatalog(asked.catalog, in: draft)
         try requireSnapshots(for: asked, catalog)
         asked.dialect = asked.dialect ?? old.dialect
         asked.selection.widensColumns = isAlteration ? old.selection.widensColumns : catalog.type == .files
@@ -55,6 +57,13 @@ extension DatasetEngine {
         // A new version is the remedy for most failures, but not for rows that violate a constraint.
         next.isUnchanged = record.serves(spec) && (failure?.code ?? .constraint) == .constraint
         return next
+    }
+
+    /// At the draft's commit the old version stops serving, since the transaction's rights are not meant for its rows.
+    package func stage(_ next: NextVersion, in draft: DefinitionDraft) async throws(LeibrixError) {
+        let (found, tenant): (DatasetRecord, String) = (try requireRecord(next.old.key, in: draft), next.old.tenant)
+        guard found.spec.version == next.old.version else { throw Self.beingReplaced(next.old.key) }
+        try await stage(.replace(found, by: next, id: reserveID(tenant: tenant)), of: tenant, in: draft)
     }
 
     /// Returns when one flip has put the new version in the old one's place.
@@ -199,6 +208,6 @@ extension DatasetRecord {
         return same == own && served?.columns == next.checkedColumns?.columns
             && served?.origins.ids == next.checkedColumns?.origins.ids
             && served?.origins.collations == next.checkedColumns?.origins.collations
-            && (hasCopy || !columns.isEmpty)
+            && (hasCopy || !columns.isEmpty) && spec.checkedColumns?.origins.missed.isEmpty != false
     }
 }

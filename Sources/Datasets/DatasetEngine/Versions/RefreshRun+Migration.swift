@@ -57,7 +57,13 @@ extension SourceTable {
             found.ids[name] = columnNumbers[name] ?? origins[name]?.id
             found.collations[name] = collations[name]
         }
-        if found.ids.isEmpty { found.table = "" }
+        if found.ids.isEmpty {
+            let listed: Set<String> = Set(columns.map(\.foldedName))
+            found.table = ""
+            found.unlisted = self.columns.filter { !listed.contains($0.foldedName) }.map {
+                ColumnDefinition($0.name, $0.type)
+            }
+        }
         found.order = self.columns.map(\.foldedName)
         return found
     }

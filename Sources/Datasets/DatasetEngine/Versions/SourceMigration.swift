@@ -3,6 +3,7 @@
 // that it uses comes to mean another column, or may.
 package import Base
 internal import Catalog
+internal import ColumnBinding
 internal import Columnar
 
 struct SourceMigration {
@@ -62,16 +63,30 @@ struct SourceMigration {
     /// The folded names that come back for another column, however long ago they went.
     private var returned: [String] { added.filter(result.origins.lineage.isReused) }
 
-    /// Where the source has only names: see `AmbiguousNames`.
+    private var hasOnlyNames: Bool {
+        before.origins.ids.isEmpty || after.origins.ids.isEmpty || before.origins.table != after.origins.table
+    }
+
+    /// Where the source has only names: see `AmbiguousNames`. So is a name that a failed refresh has found missing.
     private var doubtful: [AmbiguousNames.Doubt] {
-        guard before.origins.ids.isEmpty || after.origins.ids.isEmpty || before.origins.table != after.origins.table
-        else { return [] }
+        guard hasOnlyNames else { return [] }
         // Without `follow`, releases before 0.9 kept no trace of the source's order.
         let isOrdered: Bool = before.isComplete || spec.onSchemaChange == .follow
         let names = AmbiguousNames(old: before.inSourceOrder, new: isOrdered ? after.inSourceOrder : after.columns)
         // A column that has only left the dataset's list has not been renamed.
         let dropped: [AmbiguousNames.Doubt] = names.afterDrops.filter { !after.origins.order.contains($0.other ?? "") }
-        return dropped + (isOrdered ? names.afterMoves(ofAnyType: altersInPlace) : [])
+        let missed: [String] = (spec.checkedColumns?.origins.missed ?? []).filter { successor(of: $0) != nil }
+        return dropped + (isOrdered ? names.afterMoves(ofAnyType: altersInPlace) : []) + missed.map { ($0, nil) }
+    }
+
+    /// The folded names that may have passed to a column which the dataset's list hides from everybody.
+    private var takenByUnlisted: [AmbiguousNames.Doubt] {
+        guard hasOnlyNames, !before.origins.unlisted.isEmpty else { return [] }
+        let names = AmbiguousNames(old: before.withUnlisted.inSourceOrder, new: after.withUnlisted.inSourceOrder)
+        let hidden = Set<String>(before.origins.unlisted.map(\.foldedName)).subtracting(after.columns.map(\.foldedName))
+        return (names.afterDrops + names.afterMoves(ofAnyType: false)).filter { doubt in
+            successor(of: doubt.name) != nil && doubt.other.map(hidden.contains) == true
+        }
     }
 
     /// The folded name now of a former column.
@@ -122,11 +137,13 @@ struct SourceMigration {
     /// False where `requireSafe` could refuse nothing.
     var mayChangeMeaning: Bool {
         successors.contains { $0.old != $0.new } || !returned.isEmpty || !doubtful.isEmpty || renamedWithin != nil
+            || !takenByUnlisted.isEmpty
     }
 
     /// Why a query or a right that names a column might now mean other values, for a caller who knows of no uses.
     func changeOfMeaning(isRestricted: Bool) -> String? {
-        let names: [String] = reassigned + (isRestricted ? returned + doubtful.map(\.name) : [])
+        let names: [String] =
+            reassigned + takenByUnlisted.map(\.name) + (isRestricted ? returned + doubtful.map(\.name) : [])
         return names.first.map { "\"\($0)\" may be another column now" }
             ?? renamedWithin.map { "a field or label of \"\($0.name)\" was renamed" }
     }
@@ -145,9 +162,17 @@ struct SourceMigration {
 
     /// Throws `incompatibleSchema` if one of the uses would be left without its column, or with another.
     func requireSafe(for uses: [ColumnUse]) throws(LeibrixError) {
+        let (earlierRenames, renames) = (before.renames, result.renames)
+        let uses: [ColumnUse] = uses.map { $0.following(earlierRenames) }
         let named: [ColumnUse] = uses.filter { $0.kind != .view }
         try refuse(reassigned, "is another column now", named)
-        try refuse(gone, "is gone", named.filter { $0.kind != .reader })
+        for name in gone {
+            let needing: [ColumnUse] = named.filter {
+                $0.kind != .reader && !(renames[name] != nil && $0.follows(name))
+            }
+            try refuse([name], "is gone", needing)
+        }
+        try refuse(takenByUnlisted.map(\.name), "may be another column now", uses.filter { $0.kind == .option })
         // A definition names an absent column only if ALTER DATASET has just written it.
         try refuse(returned, "is another column now", named.filter { $0.kind != .option })
         for doubt in doubtful {
@@ -192,6 +217,8 @@ struct SourceMigration {
 }
 
 extension SourceColumns {
+    fileprivate var withUnlisted: SourceColumns { SourceColumns(columns + origins.unlisted, origins: origins) }
+
     fileprivate var inSourceOrder: [ColumnDefinition] {
         let places: [String: Int] = Dictionary(zip(origins.order, 0...)) { first, _ in first }
         return columns.sorted { places[$0.foldedName] ?? .max < places[$1.foldedName] ?? .max }

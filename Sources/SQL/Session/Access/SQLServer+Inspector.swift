@@ -57,7 +57,7 @@ extension SQLServer: RelationInspector {
 
     private static func facts(of dataset: DatasetRecord) -> RelationFacts {
         var facts = RelationFacts(
-            identity: "dataset \(dataset.createdMicros)", columns: dataset.columns.map { .init($0.name, $0.type) })
+            identity: "dataset \(dataset.boundID)", columns: dataset.columns.map { .init($0.name, $0.type) })
         facts.versions = [UInt64(clamping: dataset.spec.access.version)]
         facts.enumColumns = enumColumns(dataset.columns.map { ($0.name, $0.type) })
         guard dataset.spec.access.filtersRows else { return facts }

@@ -3,6 +3,7 @@ internal import Catalog
 internal import Columnar
 internal import ControlStore
 internal import Platform
+internal import QueryExecution
 internal import Reactor
 internal import SQLSyntax
 internal import SessionCore
@@ -46,7 +47,7 @@ struct AdministrationHandler: StatementWork {
         case .dropDatabase(let name, let ifExists, let isForced): return try await DatabaseHandler(context).dropDatabase(name, ifExists, isForced)
         default: break
         }
-        guard let datasets = context.datasetsForChange() else {
+        guard let datasets = try context.datasets(for: statement) else {
             throw LeibrixError(.notSupported, "this database has no datasets", hint: "Connect to database \(SQLServerConfiguration.firstDatabase).")
         }
         switch statement {
@@ -80,6 +81,9 @@ struct AdministrationHandler: StatementWork {
             try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
                 try await datasets.stoppable(by: check)
                     .alterDataset(context.names.requireDataset(name).key, options: options.map(\.spec))
+            }
+            if try context.work.creates(dataset: context.names.requireDataset(name).key) {
+                try context.showOwnRelations()
             }
         case .dropDataset(let name, let ifExists):
             if ifExists, try context.names.dataset(name) == nil { return missing("dataset", name.last) }
@@ -131,14 +135,7 @@ struct AdministrationHandler: StatementWork {
                 try principals.createTenant(tenant)
             }
             context.work.undo.steps.append { () async throws(LeibrixError) in try await dropTenant(name.name) }
-        case .alterTenant(let name, let options):
-            let options = options.map(\.spec)
-            try await blocking { () throws(LeibrixError) in
-                if name.name == TenantRecord.defaultName { try TenantRecord.checkDefault(options) }
-                if let altered = try principals.tenant(name.name)?.altered(by: options) { try keeper?.check(altered) }
-                try principals.alterTenant(name.name, options: options)
-                if let tenant = principals.tenant(name.name) { try keeper?.tenantAltered(tenant) }
-            }
+        case .alterTenant(let name, let options): try await alterTenant(name.name, options.map(\.spec))
         case .dropTenant(let name, let ifExists):
             if ifExists, principals.tenant(name.name) == nil { return missing("tenant", name) }
             try context.requireLastOfMessage(statement.tag)
@@ -151,6 +148,24 @@ struct AdministrationHandler: StatementWork {
         default: break
         }
         return nil
+    }
+
+    private func alterTenant(_ name: String, _ options: [SpecOption]) async throws(LeibrixError) {
+        let (principals, keeper) = (context.server.principals, context.server.tenantKeeper)
+        let before: TenantRecord? = principals.tenant(name)
+        try await blocking { () throws(LeibrixError) in
+            if name == TenantRecord.defaultName { try TenantRecord.checkDefault(options) }
+            if let altered = try before?.altered(by: options) { try keeper?.check(altered) }
+            try principals.alterTenant(name, options: options)
+            if let tenant = principals.tenant(name) { try keeper?.tenantAltered(tenant) }
+        }
+        guard let before else { return }
+        context.work.undo.steps.append { () async throws(LeibrixError) in
+            try await blocking { () throws(LeibrixError) in
+                try principals.restoreOptions(of: before)
+                if let tenant = principals.tenant(name) { try keeper?.tenantAltered(tenant) }
+            }
+        }
     }
 
     private func dropTenant(_ name: String) async throws(LeibrixError) {
@@ -176,25 +191,38 @@ struct AdministrationHandler: StatementWork {
                 throw LeibrixError(.objectInUse, "current user cannot be dropped", hint: "Connect as another administrator.", position: name.position)
             }
             try await TablePolicyHandler(context).reconcileHostViews()
-            let streams: [StreamObject] = context.server.streams?.namedObjects ?? []
-            let kept: [StreamObject] = streams.filter { context.work.views.dropped[$0.name] == nil }
-            let mirrors: (any MirrorAdministration)? = context.server.mirrors.withLock { $0 }
-            var object = RoleDependents(context.tableCatalog, streams: kept, mirrors: mirrors).object(naming: name.name)
-            // What the transaction has dropped is still there for others.
-            let committed = context.server.tables.map { RoleDependents($0.catalog, streams: streams, mirrors: mirrors) }
-            let gone = object == nil ? committed?.object(naming: name.name) : nil
-            if object == nil, let keeper = context.server.tenantKeeper {
-                object = try await context.takeTurn { () throws(LeibrixError) in try keeper.object(naming: record) }
-            }
-            if let object, object != gone {
-                throw LeibrixError(
-                    .objectInUse, "role \"\(name.name)\" cannot be dropped because some objects depend on it", detail: object,
-                    hint: "ALTER … OWNER TO another, and REVOKE what was granted.", position: name.position, sqlState: "2BP01")
+            try await requireUnused(record, at: name.position)
+            // Others may grant it something until the commit.
+            context.work.undo.checks.append { () async throws(LeibrixError) in
+                if context.users.user(record.name) == nil { try await requireUnused(record, at: nil) }
             }
             try await revokeOnDatabases(from: record)
             try await make(.drop(name.name))
         }
         return notice
+    }
+
+    private func requireUnused(_ role: UserRecord, at position: Int?) async throws(LeibrixError) {
+        let streams: [StreamObject] = context.server.streams?.namedObjects ?? []
+        let kept: [StreamObject] = streams.filter { context.work.views.dropped[$0.name] == nil }
+        let mirrors: (any MirrorAdministration)? = context.server.mirrors.withLock { $0 }
+        var object = RoleDependents(context.tableCatalog, streams: kept, mirrors: mirrors).object(naming: role.name)
+        // What the transaction has dropped or revoked is still there for others.
+        let committed = context.server.tables.map { RoleDependents($0.catalog, streams: streams, mirrors: mirrors) }
+        let gone = object == nil ? committed?.object(naming: role.name) : nil
+        let hasDraft: Bool = context.work.datasetChangeCount > 0 && role.tenant == context.user.tenant
+        if hasDraft, let dataset = context.datasetDirectory.all.first(where: { $0.spec.access.names(role.name) }) {
+            object = "privileges or policies for dataset \(dataset.spec.name)"
+        }
+        if object == nil, let keeper = context.server.tenantKeeper {
+            object = try await context.server.engine.admission.complete { () throws(LeibrixError) in
+                try keeper.object(naming: role, amongDatasets: !hasDraft)
+            }
+        }
+        guard let object, object != gone else { return }
+        throw LeibrixError(
+            .objectInUse, "role \"\(role.name)\" cannot be dropped because some objects depend on it", detail: object,
+            hint: "ALTER … OWNER TO another, and REVOKE what was granted.", position: position, sqlState: "2BP01")
     }
 
     func make(_ change: UserChange) async throws(LeibrixError) {

@@ -4,6 +4,8 @@ internal import Catalog
 internal import DuckDBKit
 internal import SQLSyntax
 internal import SessionCore
+internal import SessionDefinitions
+internal import TableEngine
 
 /// CREATE ROLLUP and DROP ROLLUP. A rollup's name is unique in its tenant.
 struct RollupHandler: StatementWork {
@@ -31,8 +33,12 @@ struct RollupHandler: StatementWork {
                     .duplicateObject, "rollup \"\(name.name)\" already exists", hint: "DROP ROLLUP removes it."))
         }
         let key = try context.names.requireDataset(target).key
-        if let error = datasets.notReady(key) { throw error }
-        let facts = try await bind(sql, at: statement.definition?.position ?? 1)
+        let unready: LeibrixError? = datasets.notReady(key)
+        // Alone, the statement reports whether the rollup can be built, and that needs the rows.
+        if let unready, context.isOnlyChange { throw unready }
+        let facts = try await context.withStandIns(for: sql, and: unready == nil ? nil : key) {
+            () async throws(LeibrixError) in try await bind(sql, at: statement.definition?.position ?? 1)
+        }
         let shown = DatasetName(key: key).description
         guard let facts, facts.relations.contains(where: { $0.isDataset && $0.shownName == shown }) else {
             throw LeibrixError(
@@ -54,9 +60,10 @@ struct RollupHandler: StatementWork {
         do throws(LeibrixError) {
             let plan = try await context.planner.enginePlan(context.server.parsed.parse(sql), [], tag: "SELECT")
             let (text, profile) = (plan.text(session: context.describing()), context.profile)
+            let token: UInt64 = context.work.definitions == 0 ? 0 : try context.tableTransaction().scanToken
             return try await context.tracked { (control) async throws(LeibrixError) in
-                try await context.server.engine.withExecutor(profile, control) { (executor) throws(LeibrixError) in
-                    try executor.declarationFacts(text.sql)
+                try await context.server.engine.withExecutor(profile, scanToken: token, control) {
+                    (executor) throws(LeibrixError) in try executor.declarationFacts(text.sql)
                 }
             }
         } catch {

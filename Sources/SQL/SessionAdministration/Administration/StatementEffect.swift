@@ -26,14 +26,15 @@ extension AdministrationStatement {
         switch self {
         case .createUser, .alterUser, .alterUserSetting, .dropUser, .grant, .revoke, .policy: .transactional
         case .createCatalog, .createDataset, .dropDataset: .transactional
+        case .rollup: context.isOnlyChange ? .immediate : .transactional
         case .dropCatalog(let name, _):
             context.server.mirrors.withLock { $0 }?.follows(catalog: name.name) == true ? .commits : .transactional
         case .alterDataset(_, let options):
-            DatasetSpec.needsNewVersion(options.map(\.spec)) ? .commits : .transactional
+            DatasetSpec.needsNewVersion(options.map(\.spec)) && !context.transaction.isBlock
+                ? .commits : .transactional
         // A stored policy or grant can hold a new version back. With later statements, which may restrict a reader
         // again, the rights must wait for the end of the message.
         case .refreshDataset: context.transaction.hasLaterStatements ? .needsStoredDatasets : .commits
-        case .rollup: .needsStoredDatasets
         // Its users must be gone. With later statements it is refused, and commits nothing.
         case .dropTenant: context.transaction.hasLaterStatements ? .immediate : .commits
         case .dataset(let statement): try statement.effect(in: context)
@@ -49,25 +50,32 @@ extension DatasetStatement {
         case .replace(let create):
             let (schema, name) = try context.names.split(create.name)
             let exists: Bool = context.names.isDataset(schema: schema ?? TableCatalog.publicSchema, name: name.name)
-            return exists ? .commits : .transactional
-        case .changeKey(_, .add(let constraint)) where constraint.checkText != nil: return .transactional
-        case .changeKey(let name, .drop(let written?, _)):
-            let dataset: DatasetName? = try context.names.dataset(name)
-            let spec: DatasetSpec? = dataset.flatMap {
-                context.datasetDirectory.dataset(schema: $0.schema, name: $0.name)?.spec
-            }
-            return spec?.allConstraints.contains { $0.name == written.name } == true
-                ? .needsStoredDatasets : .transactional
-        case .changeKey: return .needsStoredDatasets
+            return exists && !context.transaction.isBlock ? .commits : .transactional
+        case .changeKey: return context.isOnlyChange ? .immediate : .transactional
         case .rename, .move, .importDatasets, .importMirrors: return .commits
         }
     }
 }
 
 extension StreamStatement {
+    /// False where a later statement's failure would leave a changed definition behind.
+    var canBeFollowed: Bool {
+        switch self {
+        case .alterSource, .pauseSink, .continueSink, .alterSink, .restore, .mirror(.set), .mirror(.pause): false
+        default: true
+        }
+    }
+
     /// Streams and mirrors read stored catalogs and datasets, with the stored rights of their owner.
     func needsCommit(of context: StatementContext) -> Bool {
         if case .drop = self { return false }
         return context.work.hasDefinedDatasets || context.work.hasControlChanges && !context.user.isAdministrator
+    }
+}
+
+extension StatementContext {
+    /// The datasets as a statement changes them: in the transaction's draft, or at once.
+    func datasets(for statement: AdministrationStatement) throws(LeibrixError) -> (any DatasetAdministration)? {
+        try statement.effect(in: self) == .transactional ? datasetsForChange() : server.datasets
     }
 }

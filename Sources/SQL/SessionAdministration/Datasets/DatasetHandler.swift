@@ -61,6 +61,9 @@ struct DatasetHandler: StatementWork {
     /// The engine, once the user may run the statement.
     private func definitions(for statement: DatasetStatement) throws(LeibrixError) -> any DatasetDefinitions {
         try AdministrationHandler(context).authorize(.dataset(statement))
+        if let definitions = try context.datasets(for: .dataset(statement)) as? any DatasetDefinitions {
+            return definitions
+        }
         return try context.requireDatasetDefinitions()
     }
 
@@ -115,6 +118,7 @@ struct DatasetHandler: StatementWork {
                 try await datasets.createDataset(key, source: source, options: options, tenant: context.user.tenant)
             } else {
                 try await datasets.replaceDataset(key, source: source, options: options)
+                if context.work.creates(dataset: key) { try context.showOwnRelations() }
             }
         case .rename(let name, let new):
             let old = try context.names.requireDataset(name)

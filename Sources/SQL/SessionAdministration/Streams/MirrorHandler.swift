@@ -23,11 +23,17 @@ struct MirrorHandler: StatementWork {
             if (context.server.datasets as? any DatasetDefinitions)?.catalog(source.parts[0].name) != nil {
                 try await context.server.configuration.cluster?.requireHome()
             }
-            return try await context.tracked { (control) async throws(LeibrixError) in
+            let notices: [LeibrixError] = try await context.tracked { (control) async throws(LeibrixError) in
                 try await mirrors.create(
                     schema: new.schema, name: new.name, owner: context.user.name, source: source.parts.map(\.name),
                     options: options.map(\.spec), check: control.check)
             }
+            let drop: String = "DROP TABLE \(DatasetName(schema: new.schema, name: new.name).sql)"
+            context.work.undo.steps.append {
+                [server = context.server, user = context.user.name] () async throws(LeibrixError) in
+                _ = try await server.runInBackground([drop], as: user, named: "undo")
+            }
+            return notices
         case .refresh(let name):
             let (mirrors, table) = (try administration(), try mirror(name))
             try await context.tracked { (control) async throws(LeibrixError) in

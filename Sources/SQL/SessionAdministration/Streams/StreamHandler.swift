@@ -35,6 +35,7 @@ package struct StreamHandler: StatementWork {
                 .failedTransaction, "\(statement.tag) cannot stand behind definitions of tables in one query",
                 hint: "Send it as a query of its own: what stands before it is committed then.", sqlState: "25001")
         }
+        if !statement.canBeFollowed { try context.requireLastOfMessage(statement.tag) }
         let host = try context.requireStreams()
         do throws(LeibrixError) {
             return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in

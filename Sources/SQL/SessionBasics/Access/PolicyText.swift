@@ -9,6 +9,7 @@
 // dataset's column when a column goes, nor be captured by a column that is added.
 internal import Base
 package import Catalog
+internal import ColumnBinding
 internal import SQLSyntax
 
 package struct PolicyText {
@@ -27,15 +28,15 @@ package struct PolicyText {
     private var dependencies: [PolicyDependency] { condition.dependencies }
 
     /// For system tables: as it was written, as far as that still means the same.
-    package var shown: String {
+    package func shown(_ directory: DatasetDirectory) -> String {
         guard dependencies.allSatisfy({ loss(of: $0) == nil }) else { return condition.text }
-        return (try? translated(forEngine: false)) ?? condition.text
+        return (try? translated(forEngine: false, directory)) ?? condition.text
     }
 
     /// With a missing dependency, a condition that cannot be planned: its readers get an error, and never rows.
     package func enforced(named name: String, _ directory: DatasetDirectory) -> String {
         if let lost = loss(in: directory) { return Self.failure(of: name, lacking: lost) }
-        return (try? translated(forEngine: true)) ?? "false"
+        return (try? translated(forEngine: true, directory)) ?? "false"
     }
 
     /// The first thing that the condition lacks, in words.
@@ -77,11 +78,14 @@ package struct PolicyText {
             return dependency.title
         }
         let names = Set(record.knownColumns.map { ColumnDefinition.folded($0.name) })
-        let lost = dependency.columns?.first { !names.isEmpty && !names.contains(ColumnDefinition.folded($0.name)) }
+        let lost = dependency.columns?.first { column in
+            let name: String = ColumnDefinition.folded(column.name)
+            return !names.isEmpty && !names.contains(name) && record.renames[name] == nil
+        }
         return lost.map { "column \($0.name) of \(dependency.title)" }
     }
 
-    private func translated(forEngine: Bool) throws(LeibrixError) -> String {
+    private func translated(forEngine: Bool, _ directory: DatasetDirectory) throws(LeibrixError) -> String {
         guard !dependencies.isEmpty else { return condition.text }
         let written = try SQLText(condition.text)
         var sql = withCurrentFunctions(written, forEngine: forEngine)
@@ -101,7 +105,10 @@ package struct PolicyText {
         // By way of placeholders, since two relations may have swapped their names.
         var placeholders: [(name: String, source: String)] = []
         for (place, dependency) in dependencies.enumerated() {
-            guard let source = try source(of: dependency, isPinned: forEngine && !needsTables) else { continue }
+            let dataset: DatasetRecord? =
+                dependency.kind == .dataset ? directory.dataset(schema: dependency.schema, name: dependency.name) : nil
+            let isPinned: Bool = forEngine && !needsTables
+            guard let source = try source(of: dependency, dataset?.renames ?? [:], isPinned: isPinned) else { continue }
             let placeholder = DatasetName(schema: "lbx_policy", name: String(place))
             sql = try SQLText(sql).renaming(
                 (dependency.schema, dependency.name), to: (placeholder.schema, placeholder.name), isInPath: false)
@@ -141,7 +148,10 @@ package struct PolicyText {
     }
 
     /// What stands for a relation in FROM; nil where its name can stay. `isPinned`: a subquery even if nothing changed.
-    private func source(of dependency: PolicyDependency, isPinned: Bool) throws(LeibrixError) -> String? {
+    /// `renames` are those of a dataset's columns.
+    private func source(of dependency: PolicyDependency, _ renames: [String: String], isPinned: Bool)
+        throws(LeibrixError) -> String?
+    {
         guard dependency.kind != .function, dependency.kind != .type else { return nil }
         let table = dependency.id.flatMap(catalog.asTable)
         let path = table.map { DatasetName(schema: $0.schema, name: $0.name) } ?? dependency.path
@@ -151,12 +161,14 @@ package struct PolicyText {
         let current = dependency.id.flatMap(catalog.policyColumns)?.map {
             PolicyDependency.Column(name: $0.name, number: $0.attributeNumber)
         }
-        if !isPinned {
+        if !isPinned, !bound.contains(where: { renames[ColumnDefinition.folded($0.name)] != nil }) {
             let reads = try PolicyReads(condition.text, relation: dependency.name, dataset: dataset.name)
             if current?.filter({ reads.mayRead($0.name) }) ?? bound == bound { return plain }
         }
         let list = bound.map { column in
-            let now = current?.first { $0.number == column.number }?.name ?? column.name
+            let now =
+                current?.first { $0.number == column.number }?.name
+                ?? renames[ColumnDefinition.folded(column.name)] ?? column.name
             return "lbx_read.\(sqlIdentifierIfNeeded(now)) AS \(sqlIdentifierIfNeeded(column.name))"
         }
         return "(SELECT \(list.isEmpty ? "1 AS lbx_none" : list.joined(separator: ", ")) FROM \(name) AS lbx_read)"

@@ -19,11 +19,14 @@ public protocol DatasetAdministration: AnyObject, Sendable {
     func stoppable(by check: @escaping @Sendable () throws(LeibrixError) -> Void) -> Self
     /// The same, for one transaction: it shows the draft's changes, and adds those to it that need no load.
     func drafting(into draft: DefinitionDraft) -> Self
-    /// Throws what `commit` would throw now, unless the store fails.
-    func checkCommit(of draft: DefinitionDraft) throws(LeibrixError)
     /// Stores and shows all changes, or none. `storing` commits their writes together with others, and blocks.
-    func commit(_ draft: DefinitionDraft, storing: (@Sendable ([ControlWrite]) throws(LeibrixError) -> Void)?)
-        async throws(LeibrixError)
+    /// `yielding` are the dropped datasets whose names it gives to other relations.
+    func commit(
+        _ draft: DefinitionDraft, yielding: [String],
+        storing: (@Sendable ([ControlWrite]) throws(LeibrixError) -> Void)?
+    ) async throws(LeibrixError)
+    /// Waits for what follows a draft's commit, such as the building of its rollups.
+    func settle(_ draft: DefinitionDraft) async
 
     var accelerator: Accelerator? { get }
     func dataset(withRollup name: String) -> String?
@@ -78,9 +81,10 @@ extension DatasetAdministration {
     }
     /// Without this, each change takes effect at once, and drafts stay empty.
     public func drafting(into draft: DefinitionDraft) -> Self { self }
-    public func checkCommit(of draft: DefinitionDraft) throws(LeibrixError) {}
+    public func settle(_ draft: DefinitionDraft) async {}
     public func commit(
-        _ draft: DefinitionDraft, storing: (@Sendable ([ControlWrite]) throws(LeibrixError) -> Void)?
+        _ draft: DefinitionDraft, yielding: [String],
+        storing: (@Sendable ([ControlWrite]) throws(LeibrixError) -> Void)?
     ) async throws(LeibrixError) {
         throw LeibrixError(.internal, "this server has no transactions on datasets")
     }

@@ -1,6 +1,8 @@
 public import Base
 public import Catalog
+public import ControlStore
 public import DatasetEngine
+public import DuckDBKit
 
 /// What `DatasetStatement` asks of the engine, for one tenant. Datasets go by their keys (`DatasetName`).
 public protocol DatasetDefinitions: DatasetAdministration {
@@ -26,6 +28,10 @@ public protocol DatasetDefinitions: DatasetAdministration {
     func dropConstraint(_ name: String, of dataset: String) async throws(LeibrixError)
     func addCheck(_ check: DatasetCheck, to dataset: String) async throws(LeibrixError)
     func dropCheck(_ name: String, of dataset: String) async throws(LeibrixError)
+    /// The dataset without rows; nil while its columns are not known.
+    func emptyRelation(of name: String) throws(LeibrixError) -> RelationChange?
+    /// Takes over records that are in the store already. Blocks.
+    func follow(_ writes: [ControlWrite])
     /// For leibrix.imports. `source` begins with the catalog's name.
     func noteFailedImport(of source: [String], as name: DatasetName, _ error: LeibrixError)
 }

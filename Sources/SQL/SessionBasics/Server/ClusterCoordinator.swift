@@ -1,5 +1,6 @@
 public import Base
 internal import Catalog
+public import ControlStore
 internal import DuckDBKit
 internal import QueryExecution
 public import TableEngine
@@ -14,6 +15,9 @@ public protocol ClusterCoordinator: Sendable {
     func requireHome() async throws(LeibrixError)
     /// Commits definitions that all workers share, or rolls back and throws. False for any other transaction.
     func commitShared(_ transaction: TableTransaction) async throws(LeibrixError) -> Bool
+    /// The same for a transaction with other changes, and it blocks. `storing` commits those with the given writes.
+    func commitShared(_ transaction: TableTransaction, storing: ([ControlWrite]) throws(LeibrixError) -> Void)
+        throws(LeibrixError) -> Bool
     /// After a commit: throws 08007 if a required standby was lost meanwhile.
     func confirmReplicated() throws(LeibrixError)
 

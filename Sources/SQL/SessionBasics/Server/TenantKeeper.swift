@@ -16,7 +16,7 @@ public protocol TenantKeeper: AnyObject, Sendable {
     /// Throws `objectInUse` while somebody is connected to it, unless they are to be sent away.
     func dropDatabase(_ name: String, of tenant: String, isForced: Bool) throws(LeibrixError)
     /// Something that a user or role owns or was granted something on, in words, in any database that may name it; nil for nothing.
-    func object(naming user: UserRecord) throws(LeibrixError) -> String?
+    func object(naming user: UserRecord, amongDatasets: Bool) throws(LeibrixError) -> String?
     /// Before a user is created. Saved items and databases do not keep their owner from being dropped, since no
     /// statement transfers them. Those of an earlier user of this name go to `heir`.
     func reassignOrphans(namedLike user: UserRecord, to heir: String) throws(LeibrixError)

@@ -1,3 +1,4 @@
+package import Base
 package import Catalog
 package import Columnar
 
@@ -39,8 +40,16 @@ package struct PendingUndo {
     package var hasDroppedStreams: Bool = false
     /// The sources and streams among them.
     package var newStreams: Set<String> = []
+    /// Run before the commit, since nothing is locked: they throw if others have changed what a statement relied on.
+    package var checks: [() async throws -> Void] = []
 
     package init() {}
+
+    package func runChecks() async throws(LeibrixError) {
+        for check in checks {
+            do { try await check() } catch { throw error as? LeibrixError ?? LeibrixError(.internal, "\(error)") }
+        }
+    }
 }
 
 /// Whether a definition is made again from its text instead of tried again as it is.

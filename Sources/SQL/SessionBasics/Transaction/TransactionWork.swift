@@ -53,6 +53,9 @@ package final class TransactionWork: @unchecked Sendable {
     /// Whether it has changed more of catalogs and datasets than grants and policies.
     package var hasDefinedDatasets: Bool { datasetDraft?.changesDefinitions == true }
 
+    /// Whether it has created or replaced the dataset.
+    package func creates(dataset name: String) -> Bool { datasetDraft?.creates(name) == true }
+
     /// Keeps the first `count` changes.
     package func rollBackDatasets(to count: Int) { datasetDraft?.rollBack(to: count) }
 

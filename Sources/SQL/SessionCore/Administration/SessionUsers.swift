@@ -60,7 +60,8 @@ package struct SessionUsers: Sendable {
         let server: SQLServer = server
         for name in work.reservedRoles.reversed() {
             try? await server.engine.admission.complete { () throws(LeibrixError) in
-                guard let role = server.principals.user(name), try server.tenantKeeper?.object(naming: role) == nil
+                guard let role = server.principals.user(name),
+                    try server.tenantKeeper?.object(naming: role, amongDatasets: true) == nil
                 else { return }
                 try server.principals.dropUser(name)
             }

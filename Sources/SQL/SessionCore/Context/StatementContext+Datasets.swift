@@ -2,7 +2,7 @@
 package import Base
 package import Catalog
 internal import DatasetEngine
-internal import DuckDBKit
+package import DuckDBKit
 internal import StreamHost
 internal import TableEngine
 
@@ -28,8 +28,19 @@ extension StatementContext {
         guard !transaction.isBlock else { return }
         if isClientStatement { return try await session.commitTables() }
         let hasDropped: Bool = work.datasetDraft?.droppedNames.isEmpty == false
-        try await DefinitionCommit(self).commitControlStore()
+        try await definitionCommit.run(with: nil)
         if hasDropped { try showOwnRelations() }
+    }
+
+    /// Whether nothing else is known to commit with this statement, so that it may take effect at once.
+    package var isOnlyChange: Bool {
+        !transaction.isBlock && isClientStatement && !transaction.hasLaterStatements && !session.hasUncommittedWork
+    }
+
+    var definitionCommit: DefinitionCommit {
+        DefinitionCommit(
+            work: work, reserveNewRoles: users.reserveNewRoles, intents: server.commitIntents(of: user.tenant),
+            datasets: server.datasets, cluster: server.configuration.cluster, admission: server.engine.admission)
     }
 
     /// False for a statement that another one runs.
@@ -45,12 +56,18 @@ extension StatementContext {
 
     /// Shows the transaction its own materialized views, and hides the datasets that it drops. The engine has those
     /// until the commit.
-    package func showOwnRelations() throws(LeibrixError) {
+    package func showOwnRelations(adding others: [RelationChange] = []) throws(LeibrixError) {
         guard let engine = server.tables else { return }
         let dropped: [RelationChange] = (work.datasetDraft?.droppedNames ?? []).map {
             .drop(schema: DatasetName(key: $0).schema, name: DatasetName(key: $0).name)
         }
-        try engine.override(work.views.relations + dropped, for: tableTransaction())
+        try engine.override(work.views.relations + dropped + others, for: tableTransaction())
         noteDefinitions()
+    }
+}
+
+extension SQLServer {
+    package func commitIntents(of tenant: String) -> CommitIntents {
+        CommitIntents(tenant: tenant, configuration, principals, tables, datasets)
     }
 }

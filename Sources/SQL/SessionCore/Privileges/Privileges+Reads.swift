@@ -81,9 +81,8 @@ extension Privileges {
         let catalog = context.tableCatalog
         let invoker: String? = Visitor.tenant(ofUser: context.login.name) == nil ? context.user.name : nil
         for (view, role) in catalog.readers(from: first, invoker: invoker) {
-            guard context.users.user(role)?.isAdministrator == false || view.isInvoker && role == invoker else {
-                continue
-            }
+            // An owner who is gone has only the rights of PUBLIC.
+            if context.users.user(role)?.isAdministrator == true, !view.isInvoker || role != invoker { continue }
             try requireDatasets(behind: view, of: role, named)
             let requester = Requester(roles: context.users.roles(of: role))
             let reading: String = "View \(view.name) reads it as its \(view.isInvoker ? "user" : "owner")"

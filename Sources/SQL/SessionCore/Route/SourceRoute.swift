@@ -84,7 +84,7 @@ struct SourceRoute: StatementWork {
         guard var error = datasets.notReady(missing) else { return }
         error.position = position
         // Only its source can describe a dataset before the commit, as its policies and views need.
-        func isNew(_ name: String) -> Bool { context.work.datasetDraft?.creates(name) == true }
+        func isNew(_ name: String) -> Bool { context.work.creates(dataset: name) }
         guard datasets.hasFallback(missing) || isNew(missing) else { throw error }
         if context.transaction.holdsSnapshot, !isNew(missing) {
             error.hint = "Its source could answer, but not at the transaction's snapshot: run the statement outside it."

@@ -3,6 +3,7 @@
 package import Base
 package import Catalog
 internal import Columnar
+internal import ControlStore
 internal import SQLSyntax
 internal import StreamHost
 package import TableEngine
@@ -75,6 +76,7 @@ extension SQLSession {
             if work.needsLastSteps, tables != nil {
                 for family in server.families { try await family.willCommit(in: self) }
             }
+            if !work.undo.checks.isEmpty { try await work.undo.runChecks() }
             if !work.notifications.sent.isEmpty { try server.notifications.requireRoom(work.notifications.sent) }
             if let cluster { try await cluster.willCommit(tables, needsStandby: needsStandby) }
             if !work.views.isEmpty || tables?.hasDefined == true {
@@ -89,22 +91,19 @@ extension SQLSession {
             throw error
         }
         let drafted = work.drafts == nil ? nil : tableCatalog
-        var areTablesCommitted: Bool = false
         do throws(LeibrixError) {
             // First: whoever sees the new tables must find the functions and types that they name.
             if drafted != nil { try await EngineNames(context).publish() }
-            try await DefinitionCommit(context).run { () async throws(LeibrixError) in
-                work.definitions = 0
-                guard let running = tables else { return }
-                let (waits, isLocal) = (derived.isSynchronous, derived.commitsLocally)
-                tables = nil
-                work.deferred = DeferredKeys()
-                if try await cluster?.commitShared(running) != true {
-                    try await running.commit(waits: waits, isLocal: isLocal)
-                }
-                areTablesCommitted = true
+            let running: TableTransaction? = exchange(&tables, with: nil)
+            (work.definitions, work.deferred) = (0, DeferredKeys())
+            let isJoint: Bool = work.hasControlChanges && running?.hasWritten == true
+            defer { running?.rollback() }
+            if let running, !isJoint, try await cluster?.commitShared(running) != true {
+                try await running.commit(waits: derived.isSynchronous, isLocal: derived.commitsLocally)
             }
+            try await context.definitionCommit.run(with: isJoint ? running : nil)
         } catch {
+            let areTablesCommitted: Bool = error.sqlState == LeibrixError.unfinishedCommitState
             rollBackTables()
             if let drafted, !areTablesCommitted { await EngineNames(context).withdraw(drafted) }
             for commit in prepared { await commit.finish(isCommitted: areTablesCommitted) }
@@ -121,7 +120,7 @@ extension SQLSession {
 
     func rollBackTables() {
         work.pendingRows = []
-        work.userChanges = []
+        (work.userChanges, work.undo.checks) = ([], [])
         work.datasetDraft = nil
         work.views = ViewChanges()
         work.drafts = nil

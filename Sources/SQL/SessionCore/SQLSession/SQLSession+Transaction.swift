@@ -36,7 +36,7 @@ extension SQLSession {
         }
         // What came before BEGIN in the same query joins the block.
         if transaction.phase == .none { settings.beginTransaction() }
-        work.undo = PendingUndo()
+        (work.undo.steps, work.undo.newStreams, work.undo.hasDroppedStreams) = ([], [], false)
         // Its queries do not keep BEGIN from choosing modes, unless some were chosen for them.
         if transaction.isolation == nil, transaction.isReadOnly == nil { transaction.hasRead = false }
         openBlock()

@@ -15,7 +15,10 @@ package struct AccessHandler: StatementWork {
     /// nil for a statement that concerns no dataset's access.
     package func perform(_ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution? {
         switch parsed.statement {
-        case .administration(.policy(let policy)): try await perform(policy, parsed)
+        case .administration(.policy(let policy)):
+            try await context.withStandIns(for: parsed.sql) { () async throws(LeibrixError) in
+                try await perform(policy, parsed)
+            }
         case .administration(.grant(let grant)): try await perform(grant, revokes: false, parsed)
         case .administration(.revoke(let grant)): try await perform(grant, revokes: true, parsed)
         default: nil

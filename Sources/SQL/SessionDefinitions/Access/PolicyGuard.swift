@@ -117,7 +117,8 @@ package struct PolicyGuard: StatementWork {
 
     /// Also those behind views, which know datasets by name.
     private func datasets(readBy entry: Entry) -> [DatasetName] {
-        guard !entry.dependencies.isEmpty, let text = try? SQLText(entry.text(context.tableCatalog).shown) else {
+        guard !entry.dependencies.isEmpty, let text = try? SQLText(entry.text(context.tableCatalog).shown(.empty))
+        else {
             return []
         }
         return RelationResolver(context).datasets(readBy: text).map(\.qualifiedName)

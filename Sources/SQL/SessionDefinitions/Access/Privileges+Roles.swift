@@ -1,6 +1,7 @@
 // The roles that a definition or a grant names.
 package import Base
 internal import Catalog
+internal import ControlStore
 package import SQLSyntax
 package import SessionCore
 
@@ -34,6 +35,15 @@ extension Privileges {
             throw LeibrixError(
                 .undefinedObject, "role \"\(name.name)\" does not exist", hint: "SHOW USERS lists them.",
                 position: name.position)
+        }
+        // A right is stored with the role's name, which must not have passed to another role by the commit.
+        if let named = context.server.principals.user(name.name) {
+            context.work.undo.checks.append { [principals = context.server.principals] () async throws in
+                guard principals.user(named.name).map({ $0.id == named.id }) != true else { return }
+                throw LeibrixError(
+                    .serializationFailure, "role \"\(named.name)\" was dropped meanwhile",
+                    hint: "Run the transaction again.")
+            }
         }
         return name.name
     }

@@ -4,28 +4,26 @@ internal import SQLSyntax
 internal import SessionCore
 
 /// CREATE INDEX on a dataset, and DROP INDEX of such an index. Its name is in the dataset's schema, beside those of
-/// tables and their indexes. Like every change of a dataset, it is for administrators and cannot be rolled back.
+/// tables and their indexes. Like every change of a dataset, it is for administrators.
 struct DatasetIndexHandler: StatementWork {
     let context: StatementContext
 
     /// nil for a statement that concerns no dataset's index.
     func perform(_ statement: TableStatement, _ parsed: ParsedQuery) async throws(LeibrixError) -> SQLExecution? {
-        guard let datasets = context.server.datasets as? any DatasetDefinitions else { return nil }
+        guard context.server.datasets is any DatasetDefinitions else { return nil }
         switch statement {
         case .createIndex(let create):
             guard let dataset = try context.names.unshadowedDataset(create.table) else { return nil }
             return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
-                try context.privileges.authorize(tag: statement.tag)
-                if context.work.hasDefinedDatasets { try await context.commitEarlierStatements() }
-                return try await createIndex(create, on: dataset, datasets)
+                try context.privileges.authorize(tag: statement.tag, isTransactional: true)
+                return try await createIndex(create, on: dataset, context.requireDatasetDefinitions())
             }
         case .drop(let drop) where drop.kind == .index:
             let owners = try drop.names.map { name throws(LeibrixError) in try context.names.dataset(withIndex: name) }
             guard owners.contains(where: { $0 != nil }) else { return nil }
             return try await context.administering(parsed, tag: statement.tag) { () async throws(LeibrixError) in
-                try context.privileges.authorize(tag: statement.tag)
-                if context.work.hasDefinedDatasets { try await context.commitEarlierStatements() }
-                return try await dropIndexes(drop, of: owners, datasets)
+                try context.privileges.authorize(tag: statement.tag, isTransactional: true)
+                return try await dropIndexes(drop, of: owners, context.requireDatasetDefinitions())
             }
         default: return nil
         }

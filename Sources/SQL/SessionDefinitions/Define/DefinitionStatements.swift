@@ -14,7 +14,13 @@ package struct DefinitionStatements: StatementFamily {
         switch parsed.statement {
         case .table(let statement):
             try await context.willDefine(parsed.statement)
-            return try await DefinitionHandler(context).define(statement, parsed)
+            switch statement {
+            case .createView, .createFunction:
+                return try await context.withStandIns(for: parsed.sql) { () async throws(LeibrixError) in
+                    try await DefinitionHandler(context).define(statement, parsed)
+                }
+            default: return try await DefinitionHandler(context).define(statement, parsed)
+            }
         case .extensions(let command, let names, let isLenient):
             return try await ExtensionHandler(context).perform(command, names, isLenient: isLenient)
         default: return nil

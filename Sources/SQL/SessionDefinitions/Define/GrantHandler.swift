@@ -171,6 +171,12 @@ package struct GrantHandler: StatementWork {
         let wanted = try privileges(words, TablePrivilege.ofTables, "relation", grant)
         try change(&grants, wanted, grantees, grant, revokes, (object.kind.rawValue.lowercased(), object.name, object.owner))
         try await host.pool.run { [grants] () throws(LeibrixError) in try host.setPrivileges(grants, of: object.name) }
+        context.work.undo.steps.append { [grants] () async throws(LeibrixError) in
+            try await host.pool.run { () throws(LeibrixError) in
+                guard host.object(object.name)?.privileges == grants else { return }
+                try host.setPrivileges(object.privileges, of: object.name)
+            }
+        }
     }
 
     private func change(

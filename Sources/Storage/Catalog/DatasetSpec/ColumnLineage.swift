@@ -16,6 +16,8 @@ package struct ColumnLineage: Sendable, Hashable {
     private var vacated: [String: [String]] = [:]
     /// The names of the columns before their first change, which views of releases before 0.9 are bound to.
     package var firstNames: [String]?
+    /// The id of the dataset whose columns these were, before a transaction block replaced it.
+    package var firstDatasetID: Int64?
 
     package init() {}
 
@@ -65,6 +67,7 @@ package struct ColumnLineage: Sendable, Hashable {
 extension ColumnLineage {
     init(json: JSON) {
         (renamed, firstNames) = (CatalogSpec.strings(json["renamed"]), json["first"]?.names)
+        firstDatasetID = json["dataset"]?.integer
         for member in json["vacated"]?.members ?? [] { vacated[member.name] = member.value.names }
     }
 
@@ -73,12 +76,15 @@ extension ColumnLineage {
         let names: [JSON.Member] = vacated.sorted { $0.key < $1.key }.map { JSON.Member($0, JSON(names: $1)) }
         return [
             "renamed": CatalogSpec.json(renamed), "vacated": .object(names),
-            "first": firstNames.map { JSON(names: $0) } ?? .null,
+            "first": firstNames.map { JSON(names: $0) } ?? .null, "dataset": .optional(firstDatasetID),
         ]
     }
 }
 
 extension DatasetRecord {
+    /// What views, functions and pages know it by.
+    package var boundID: Int64 { lineage.firstDatasetID ?? id }
+
     /// Of the columns that statements read here. A sharded dataset has those of its version.
     package var lineage: ColumnLineage {
         guard columns.isEmpty || spec.isSharded, let checked = spec.checkedColumns else { return origins.lineage }

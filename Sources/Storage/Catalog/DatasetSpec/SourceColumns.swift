@@ -20,6 +20,10 @@ package struct ColumnOrigins: Sendable, Hashable {
     /// By folded name: the OIDs that the collations of PostgreSQL's columns have there.
     package var collations: [String: String] = [:]
     package var comments = SourceComments()
+    /// Of a source that has only names: its columns that the dataset's list leaves out.
+    package var unlisted: [ColumnDefinition] = []
+    /// Of such a source: the folded names that a failed refresh has found missing.
+    package var missed: [String] = []
 
     package init() {}
 
@@ -28,6 +32,8 @@ package struct ColumnOrigins: Sendable, Hashable {
         (order, lineage) = (json["order"]?.names ?? [], ColumnLineage(json: json["lineage"] ?? .null))
         collations = CatalogSpec.strings(json["collations"])
         comments = SourceComments(json: json["comments"])
+        unlisted = (json["unlisted"]?.array ?? []).compactMap { ColumnDefinition(json: $0) }
+        missed = json["missed"]?.names ?? []
     }
 
     package var json: JSON {
@@ -36,6 +42,8 @@ package struct ColumnOrigins: Sendable, Hashable {
             "table": .string(table), "ids": CatalogSpec.json(ids), "order": order.isEmpty ? .null : JSON(names: order),
             "lineage": lineage.json, "collations": collations.isEmpty ? .null : CatalogSpec.json(collations),
             "comments": comments.json,
+            "unlisted": unlisted.isEmpty ? .null : .array(unlisted.map(\.json)),
+            "missed": missed.isEmpty ? .null : JSON(names: missed),
         ]
         return .object((all.members ?? []).filter { !$0.value.isNull })
     }

@@ -1,4 +1,5 @@
-internal import Synchronization
+package import Platform
+package import Synchronization
 
 /// Hides a commit that has several parts, such as roles, datasets and tables, until all of them are published.
 ///
@@ -6,6 +7,11 @@ internal import Synchronization
 package final class CommitGate: Sendable {
     private let closings: Atomic<UInt64> = Atomic(0)
     private let openings: Atomic<UInt64> = Atomic(0)
+    private let lastViewsCommit: Atomic<Int64> = Atomic(0)
+    /// Held by the commit that has a `CommitIntent`.
+    package let intending = Lock<Void>(())
+    /// Whether it is closed for a commit that is decided, and that the control store has not taken yet.
+    package let isUnfinished: Atomic<Bool> = Atomic(false)
 
     package init() {}
 
@@ -20,11 +26,17 @@ package final class CommitGate: Sendable {
     }
 
     package func isUnchanged(since mark: UInt64) -> Bool { closings.load(ordering: .sequentiallyConsistent) == mark }
+
+    /// The number of the newest `ViewsCommit` whose datasets and roles this process has.
+    package var viewsCommit: Int64 { lastViewsCommit.load(ordering: .sequentiallyConsistent) }
+
+    package func note(viewsCommit number: Int64) { lastViewsCommit.max(number, ordering: .sequentiallyConsistent) }
 }
 
 extension [ControlWrite] {
     /// The tenants whose gates a worker closes while it follows these writes.
-    package var tenantsWithRolesAndDatasets: Set<String> {
-        contains(where: \.key.isPrincipal) ? Set(compactMap(\.key.definingTenant)) : []
+    package var tenantsWithSeveralParts: Set<String> {
+        let withRoles: [String] = contains(where: \.key.isPrincipal) ? compactMap(\.key.definingTenant) : []
+        return Set(withRoles + compactMap { $0.viewsCommit?.tenant })
     }
 }

@@ -29,8 +29,10 @@ extension PrincipalDirectory {
     /// Throws what `apply` would, were the earlier changes made.
     package func check(_ change: UserChange, after earlier: [UserChange]) throws(LeibrixError) { _ = try state(after: earlier).write(change) }
 
-    /// Throws what `apply` would throw now, unless the store fails.
-    package func check(all changes: [UserChange]) throws(LeibrixError) { _ = try state(after: []).writes(changes) }
+    /// What `apply` would write now.
+    package func writes(for changes: [UserChange]) throws(LeibrixError) -> [ControlWrite] {
+        try state(after: []).writes(changes)
+    }
 
     /// Blocks.
     package func apply(_ change: UserChange) throws(LeibrixError) { try apply(all: [change]) }

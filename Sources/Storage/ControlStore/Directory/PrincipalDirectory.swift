@@ -120,6 +120,17 @@ public final class PrincipalDirectory: Sendable {
         }
     }
 
+    /// Undoes `alterTenant`. Blocks.
+    package func restoreOptions(of earlier: TenantRecord) throws(LeibrixError) {
+        try change { (state: State) throws(LeibrixError) in
+            let now: TenantRecord = try Self.tenant(earlier.name, state)
+            var tenant: TenantRecord = earlier
+            (tenant.databases, tenant.firstDatabasePrivileges) = (now.databases, now.firstDatabasePrivileges)
+            tenant.sourceCollations = now.sourceCollations
+            return .put(.tenant(tenant))
+        }
+    }
+
     /// Blocks. Throws `undefinedObject`.
     public func setPlaces(of name: String, _ places: TenantPlaces) throws(LeibrixError) {
         try change { (state: State) throws(LeibrixError) in

@@ -91,20 +91,20 @@ extension TablePolicy.Condition {
         return PolicyText(policy, on: own.path, catalog).loss(in: directory)
     }
 
-    fileprivate func shown(_ catalog: TableCatalog) -> TablePolicy.Condition {
+    fileprivate func shown(_ catalog: TableCatalog, _ directory: DatasetDirectory) -> TablePolicy.Condition {
         var shown = self
-        shown.text = current(catalog).map { PolicyText($0, on: own.path, catalog).shown } ?? text
+        shown.text = current(catalog).map { PolicyText($0, on: own.path, catalog).shown(directory) } ?? text
         return shown
     }
 }
 
 extension RowSecurity {
     /// For system tables: the conditions have the names of today.
-    package func shown(_ catalog: TableCatalog) -> RowSecurity {
+    package func shown(_ catalog: TableCatalog, _ directory: DatasetDirectory) -> RowSecurity {
         var shown = self
         for (name, policy) in policies {
-            shown.policies[name]?.using = policy.using?.shown(catalog)
-            shown.policies[name]?.check = policy.check?.shown(catalog)
+            shown.policies[name]?.using = policy.using?.shown(catalog, directory)
+            shown.policies[name]?.check = policy.check?.shown(catalog, directory)
         }
         return shown
     }
