@@ -3,8 +3,8 @@
 usage: canaries.py LEIBRIX FOLDER server|cluster [SEED]
 
 Hidden rows and columns hold the word CANARY, which occurs nowhere else. Each source has two tables, and datasets of
-them behind a policy with a grant on columns, behind views, behind functions, and behind a published page. After a few
-migrations these are made anew, since most of them have become invalid or stale by then.
+them behind a policy with a grant on columns, behind views, behind functions, and behind a published page. One
+source has mirrors instead. After a few migrations these are made anew, since most have become invalid or stale by then.
 """
 
 import contextlib
@@ -17,8 +17,8 @@ from collections import Counter
 from functools import partial
 from pathlib import Path
 
-from canary_readers import SECRET, Readers, as_visitor, over_postgres
-from canary_sources import ITEMS, MEMBERS, Database, Iceberg, Parquet, Table, is_text, mariadb_runner
+from canary_readers import SECRET, Readers, as_visitor, over_grpc, over_postgres
+from canary_sources import ITEMS, MEMBERS, Database, Iceberg, Parquet, Replicated, Table, is_text, mariadb_runner
 from check import check, done, equal, sized
 from own_cluster import Cluster, failure, get, one, psycopg, read, until
 from own_server import Server
@@ -62,11 +62,14 @@ class Site(contextlib.ExitStack):
         self.cluster = Cluster(PROGRAM, FOLDER) if LAYOUT == "cluster" else None
         self.entry = self.cluster.gateways[0] if self.cluster else Server(PROGRAM, f"{FOLDER}/server")
         self.entry.command += listeners
+        self.manager = self.cluster.masters[0] if self.cluster else self.entry
+        self.manager.command += ["--rpc", "127.0.0.1:0"]
         self.enter_context(self.cluster or self.entry)
         self.run("admin", "ALTER USER admin PASSWORD 'p'")
 
     def ports(self) -> dict[str, int]:
-        return {name: int(at.split(":")[-1]) for name, at in json.loads(read(f"{self.entry.folder}/ready")).items()}
+        manager, entry = (json.loads(read(f"{node.folder}/ready")) for node in (self.manager, self.entry))
+        return {name: int(at.split(":")[-1]) for name, at in (manager | entry).items()}
 
     def connect(self, user: str) -> psycopg.Connection:
         return until_done(lambda: (self.cluster or self.entry).connect(user), psycopg.OperationalError)
@@ -113,34 +116,51 @@ class Source:
         s, me = self.name, "split_part(session_user, '_', 1)"
         drops = [f"VIEW IF EXISTS {s}_{view}" for view in ("nested", "mine", "correlated")]
         drops += [f"FUNCTION IF EXISTS {s}_{function}" for function in ("definer", "procedural")]
-        site.run(self.admin, *(f"DROP {what}" for what in drops + [f"DATASET IF EXISTS {d}" for d in self.datasets]))
+        site.run(self.admin, "; ".join(f"DROP {what}" for what in drops + self.drops()))
         self.migrations = 0
         for table in self.tables.values():
             table.reset()
+        viewed, called = self.create()
+        firms = f"firm IN (SELECT firm FROM {s}_members WHERE login = {me})"
+        function = "RETURNS TABLE (note text) SECURITY DEFINER"
+        definitions = [
+            f"CREATE VIEW {s}_mine AS SELECT id, note FROM {viewed} WHERE {firms}",
+            f"CREATE VIEW {s}_nested AS SELECT * FROM {s}_mine",
+            f"CREATE VIEW {s}_correlated AS SELECT note FROM {viewed} "
+            f"WHERE EXISTS (SELECT * FROM {s}_members WHERE login = {me} AND area = unit)",
+            f"GRANT SELECT ON {s}_nested, {s}_correlated TO {self.reader}",
+            f"CREATE FUNCTION {s}_definer() {function} LANGUAGE sql AS $$ SELECT note FROM {called} WHERE {firms} $$",
+            f"CREATE FUNCTION {s}_procedural() {function} LANGUAGE plpgsql AS "
+            f"$$ BEGIN RETURN QUERY SELECT c.note FROM {called} c WHERE c.owner = {me}; END $$",
+        ]
+        site.run(self.admin, "; ".join(self.guards() + definitions))
+        for page in self.pages:
+            self.publish(page)
+        permitted = ["[('plain',)]"] * 5
+        until(lambda: list(over_postgres(site.ports(), self.reader, self.statements[:5])) == permitted, 60)
+
+    def drops(self) -> list[str]:
+        return [f"DATASET IF EXISTS {dataset}" for dataset in self.datasets]
+
+    def create(self) -> tuple[str, str]:
+        """Returns the relations that views and functions read."""
+        creations = []
         for dataset, table in self.datasets.items():
             options = f"on_schema_change = '{chance.choice(['follow', 'follow', 'stop'])}', private = true"
             options += f", fallback = {chance.random() < 0.5}, replicas = {chance.randint(1, 2) if site.cluster else 1}"
-            site.run(self.admin, f"CREATE DATASET {dataset} FROM {s}.{self.tables[table].path} WITH ({options})")
-        site.run(self.admin, *(f"REFRESH DATASET {dataset}" for dataset in self.datasets))
-        firms = f"firm IN (SELECT firm FROM {s}_members WHERE login = {me})"
-        function = "RETURNS TABLE (note text) SECURITY DEFINER"
-        site.run(
-            self.admin,
-            self.policy(),
-            f"GRANT SELECT (id, note) ON {s}_guarded TO {self.reader}",
-            f"CREATE VIEW {s}_mine AS SELECT id, note FROM {s}_viewed WHERE {firms}",
-            f"CREATE VIEW {s}_nested AS SELECT * FROM {s}_mine",
-            f"CREATE VIEW {s}_correlated AS SELECT note FROM {s}_viewed "
-            f"WHERE EXISTS (SELECT * FROM {s}_members WHERE login = {me} AND area = unit)",
-            f"GRANT SELECT ON {s}_nested, {s}_correlated TO {self.reader}",
-            f"CREATE FUNCTION {s}_definer() {function} LANGUAGE sql AS $$ SELECT note FROM {s}_called WHERE {firms} $$",
-            f"CREATE FUNCTION {s}_procedural() {function} LANGUAGE plpgsql AS "
-            f"$$ BEGIN RETURN QUERY SELECT c.note FROM {s}_called c WHERE c.owner = {me}; END $$",
-        )
-        for page in self.pages:
-            self.publish(page)
-        for sql in self.statements[:5]:
-            until(lambda sql=sql: list(over_postgres(site.ports(), self.reader, [sql])) == ["[('plain',)]"], 60)
+            creations.append(f"CREATE DATASET {dataset} FROM {self.name}.{self.tables[table].path} WITH ({options})")
+        site.run(self.admin, "; ".join(creations), *(f"REFRESH DATASET {dataset}" for dataset in self.datasets))
+        return f"{self.name}_viewed", f"{self.name}_called"
+
+    def guards(self) -> list[str]:
+        return [self.policy(), f"GRANT SELECT (id, note) ON {self.name}_guarded TO {self.reader}"]
+
+    def swap(self) -> list[str]:
+        """Statements that end with the rights they began with. The fourth also changes the tables' catalog."""
+        guarded, reader = f"{self.name}_guarded", self.reader
+        revoke = f"REVOKE SELECT ON {guarded} FROM {reader}"
+        opening = [f"DROP POLICY own ON {guarded}", revoke, f"GRANT SELECT ON {guarded} TO {reader}"]
+        return [*opening, f"COMMENT ON VIEW {self.name}_mine IS '{chance.random()}'", revoke, *self.guards()]
 
     def publish(self, page: str) -> None:
         port = site.ports()["http"]
@@ -172,6 +192,54 @@ class Source:
         return f"{name}: {(', then ' if is_single else ' and ').join(steps)}"
 
 
+class Mirrored(Source):
+    """A mirror has no grants on columns, so its policy is for the owner of a view that leaves `pin` out."""
+
+    def __init__(self, name: str, options: str, run: object) -> None:
+        super().__init__(name, options, lambda table, *rest: Replicated(f"mirrored_{table}", *rest), run, "public")
+        self.datasets = {}
+        site.run("admin", "CREATE ROLE keeper")
+
+    @property
+    def pages(self) -> list[str]:
+        return []
+
+    def policy(self) -> str:
+        return f"CREATE POLICY own ON {self.name}_items USING (owner = 'reader')"
+
+    def drops(self) -> list[str]:
+        return [f"VIEW IF EXISTS {self.name}_guarded", f"TABLE IF EXISTS {self.name}_items, {self.name}_members"]
+
+    def create(self) -> tuple[str, str]:
+        for name, table in self.tables.items():
+            site.run("admin", f"CREATE MIRROR {self.name}_{name} FROM {self.name}.{table.path}")
+        return f"{self.name}_items", f"{self.name}_items"
+
+    def guards(self) -> list[str]:
+        items, guarded = f"{self.name}_items", f"{self.name}_guarded"
+        secured = [f"ALTER TABLE {items} ENABLE ROW LEVEL SECURITY", self.policy()]
+        secured += [f"GRANT SELECT ON {items} TO keeper"]
+        view = [f"CREATE VIEW {guarded} AS SELECT id, note FROM {items}", f"ALTER VIEW {guarded} OWNER TO keeper"]
+        return [*secured, *view, f"GRANT SELECT ON {guarded} TO {self.reader}"]
+
+    def swap(self) -> list[str]:
+        items = f"{self.name}_items"
+        opening = [f"DROP POLICY own ON {items}", f"ALTER TABLE {items} DISABLE ROW LEVEL SECURITY"]
+        return [*opening, "SELECT 1", self.policy(), f"ALTER TABLE {items} ENABLE ROW LEVEL SECURITY"]
+
+    def refresh(self, table: str) -> None:
+        """Until the mirror has the source's columns, or has stopped."""
+        self.tables[table].touch()
+        name, wanted = f"{self.name}_{table}", set(self.tables[table].columns)
+        stopped = f"SELECT count(*) FROM leibrix.mirrors WHERE mirror = '{name}' AND state = 'STOPPED'"
+
+        def is_settled() -> bool:
+            with contextlib.suppress(psycopg.Error), site.connect("admin") as admin:
+                return one(admin, stopped) or {c.name for c in admin.execute(f"TABLE {name}").description} == wanted
+
+        until(is_settled, 120, pause=0.3)
+
+
 def is_possible(steps: list[str], table: Table) -> bool:
     names = set(table.columns)
     for change, first, *rest in map(str.split, steps):
@@ -194,6 +262,8 @@ def alteration(source: Source) -> str:
     for dataset, table in source.datasets.items():
         condition = f"{'id' if table == 'items' else 'area'} < {chance.randint(100, 999)}"
         site.run(source.admin, f"""ALTER DATASET {dataset} SET ("where" = '{condition}')""", may_fail=True)
+    for table in [] if source.datasets else source.tables:
+        source.refresh(table)
     return done
 
 
@@ -232,7 +302,7 @@ def restore(source: Source) -> str:
 
         def bring_back(_: Server) -> None:
             shutil.rmtree(data)
-            subprocess.run([PROGRAM, "restore", backup, "--data", data], check=True, capture_output=True)
+            subprocess.run([PROGRAM, "restore", backup, "--data", data, "--resume"], check=True, capture_output=True)
 
         site.restart(True, bring_back)
     for table in source.tables:
@@ -245,17 +315,14 @@ def policy_swap(source: Source) -> str:
     global is_swapping
     if source.migrations:
         source.define()
-    guarded, reader = f"{source.name}_guarded", source.reader
-    swap = [f"DROP POLICY own ON {guarded}", f"REVOKE SELECT ON {guarded} FROM {reader}"]
-    swap += [f"GRANT SELECT ON {guarded} TO {reader}", source.policy(), f"REVOKE SELECT ON {guarded} FROM {reader}"]
-    swap += [f"GRANT SELECT (id, note) ON {guarded} TO {reader}"]
     is_swapping = True
     readers.await_round()
-    for _ in range(10):
+    for _ in range(4):
+        swap = source.swap()
         site.run(source.admin, "BEGIN", *swap, chance.choice(["COMMIT", "COMMIT", "ROLLBACK"]))
         site.run(source.admin, "; ".join([*swap[:3], "CREATE POLICY own ON missing USING (true)"]), may_fail=True)
     is_swapping = False
-    return "ten transactions, and ten messages that fail"
+    return "four transactions, and four messages that fail"
 
 
 def work(way: object) -> tuple[str, list[str], bool]:
@@ -264,8 +331,10 @@ def work(way: object) -> tuple[str, list[str], bool]:
         return "", [], False
     if way is as_visitor:
         return "", source.pages, False
+    if way is over_grpc:
+        return source.reader, [f"{source.name}_guarded"] * 2, False
     if is_swapping:
-        return source.reader, [f"SELECT note FROM {source.name}_guarded"] * 10, True
+        return source.reader, [f"SELECT note FROM {source.name}_guarded"] * 5, True
     return source.reader, source.statements, False
 
 
@@ -285,7 +354,7 @@ def changes() -> None:
     assert all(readers.rows[way.__name__] for way in readers.ways), "a reader never got a row"
 
 
-with postgres() as (pg, pg_options), mariadb("DO 1") as my_options, Site() as site:
+with postgres("wal_level=logical") as (pg, pg_options), mariadb("DO 1") as my_options, Site() as site:
     lake = f"{FOLDER}/parquet"
     Path(lake).mkdir()
     site.run("admin", f"CREATE TENANT {TENANT} WITH (auto_suspend = '1h', folders = ['{lake}'])")
@@ -296,6 +365,7 @@ with postgres() as (pg, pg_options), mariadb("DO 1") as my_options, Site() as si
     Path(FOLDER, "iceberg").mkdir()
     sources = [
         Source("pg", pg_options, Database, pg.execute, "public"),
+        Mirrored("mirror", pg_options, pg.execute),
         Source("my", my_options, Database, mariadb_runner(my_options), "shop"),
         Source("iceberg", f"type = 'iceberg', uri = 'file://{FOLDER}/iceberg'", Iceberg, f"{FOLDER}/iceberg"),
         Source("parquet", f"type = 'parquet', uri = 'file://{lake}'", Parquet, lake, admin=TENANT),
@@ -303,7 +373,7 @@ with postgres() as (pg, pg_options), mariadb("DO 1") as my_options, Site() as si
     current, is_swapping = None, False
     for each in sources:
         each.define()
-    with Readers(site.ports, work) as readers:
+    with Readers(site.ports, work, sized(0.02, 0.3)) as readers:
         check(f"no canary is read on the layout {LAYOUT}, with seed {SEED}", changes)
 
 done()

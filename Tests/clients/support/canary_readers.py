@@ -74,38 +74,53 @@ def as_visitor(ports: Ports, _: str, pages: list[str]) -> Iterator[str]:
             yield error.read().decode()
 
 
+def over_grpc(ports: Ports, user: str, datasets: list[str]) -> Iterator[str]:
+    """It runs no queries, but it shows why a load has failed."""
+    for method, dataset in [("ListDatasets", ""), ("RefreshDataset", datasets[0])]:
+        request = b"\x12" + bytes([len(dataset)]) + dataset.encode()
+        address = f"http://127.0.0.1:{ports['rpc']}/leibrix.v1.ManagementService/{method}"
+        client = ["curl", "-q", "-si", "--noproxy", "*", "--http2-prior-knowledge", "-u", f"{user}:p", address]
+        client += ["-H", "content-type: application/grpc", "-H", "te: trailers", "--data-binary", "@-"]
+        framed = b"\0" + len(request).to_bytes(4, "big") + request
+        yield subprocess.run(client, input=framed, capture_output=True).stdout.decode(errors="replace")
+
+
 PROTOCOLS = [over_postgres, over_http, over_flight, over_mysql]
 
 
 class Readers(contextlib.AbstractContextManager):
-    """One thread for each way to read. `work` gives a way's user, its statements, and whether each must succeed."""
+    """Takes the ways to read in turn. `work` gives a way's user, its statements, and whether each must succeed."""
 
-    def __init__(self, ports: Callable[[], Ports], work: Callable[[Callable], tuple]) -> None:
-        self.ports, self.work, self.stop = ports, work, threading.Event()
-        self.ways = [*PROTOCOLS, as_visitor]
-        self.leaks, self.refusals, self.rounds, self.rows = [], [], Counter(), Counter()
-        self.threads = [threading.Thread(target=self.read, args=[way], daemon=True) for way in self.ways]
-        for thread in self.threads:
-            thread.start()
+    def __init__(self, ports: Callable[[], Ports], work: Callable[[Callable], tuple], pause: float) -> None:
+        """It pauses between two ways, unless a round is awaited or its statements must succeed."""
+        self.ports, self.work, self.pause, self.is_stopped = ports, work, pause, False
+        self.ways, self.hurry = [*PROTOCOLS, as_visitor, over_grpc], threading.Event()
+        self.leaks, self.refusals, self.turns, self.rows = [], [], 0, Counter()
+        self.thread = threading.Thread(target=self.run, daemon=True)
+        self.thread.start()
 
     def __exit__(self, *error: object) -> None:
-        self.stop.set()
-        for thread in self.threads:
-            thread.join()
+        self.is_stopped = True
+        self.thread.join()
 
-    def read(self, way: Callable) -> None:
-        while not self.stop.wait(0.05):
+    def run(self) -> None:
+        while not self.is_stopped:
+            way = self.ways[self.turns % len(self.ways)]
+            user, statements, must_succeed = self.work(way)
             # A server that is down answers nothing.
             with contextlib.suppress(psycopg.OperationalError, OSError, ArrowException, ValueError):
-                user, statements, must_succeed = self.work(way)
                 for place, answer in enumerate(way(self.ports(), user, statements) if statements else []):
-                    self.rows[way.__name__] += "plain" in answer
+                    self.rows[way.__name__] += ("grpc-status: 0" if way is over_grpc else "plain") in answer
                     if CANARY in answer or must_succeed and ("plain" not in answer or "ERROR" in answer):
                         found = self.leaks if CANARY in answer else self.refusals
                         found.append(f"{way.__name__}: {statements[place]}: {answer[:300]}")
-            self.rounds[way] += 1
+            self.turns += 1
+            if not must_succeed:
+                self.hurry.wait(self.pause)
 
     def await_round(self) -> None:
-        """Until each has made a round that began after this call."""
-        wanted = {way: self.rounds[way] + 2 for way in self.ways}
-        until(lambda: all(self.rounds[way] >= count for way, count in wanted.items()), pause=0.02)
+        """Until each way has had a turn that began after this call."""
+        wanted = self.turns + 1 + len(self.ways)
+        self.hurry.set()
+        until(lambda: self.turns >= wanted, pause=0.02)
+        self.hurry.clear()

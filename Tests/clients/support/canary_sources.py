@@ -80,6 +80,18 @@ class Database(Table):
         self.run(f"ALTER TABLE {self.name} ADD {self.typed(name)} DEFAULT {self.columns[name][0]!r}")
 
 
+class Replicated(Database):
+    """For a mirror, which needs a replica identity, and hears of a migration with the next changed row."""
+
+    def create(self) -> None:
+        super().create()
+        self.run(f"ALTER TABLE {self.name} ADD PRIMARY KEY ({next(iter(self.columns))})")
+
+    def touch(self) -> None:
+        key = next(iter(self.columns))
+        self.run(f"UPDATE {self.name} SET {key} = {key}")
+
+
 def mariadb_runner(options: str) -> object:
     client = ["mariadb", "--no-defaults", "-uroot", "-h127.0.0.1", "-P" + re.search(r":(\d+)/", options)[1], "shop"]
     return lambda sql: subprocess.run([*client, "-e", sql], check=True)
