@@ -13,18 +13,19 @@ internal import TableEngine
 struct RoleMapping {
     private let source: [String: UserRecord]
     private let cluster: [String: UserRecord]
+    private let tenants: [String: TenantRecord]
     /// The roles of an unrelated server are created again in the cluster, so only their names can match.
     private let comparesIDs: Bool
 
     init(from source: ControlState, to cluster: ControlState, isOwnArchive: Bool) {
-        (self.source, self.cluster) = (source.users, cluster.users)
+        (self.source, self.cluster, tenants) = (source.users, cluster.users, source.tenants)
         comparesIDs =
             isOwnArchive || source.users.values.contains { $0.id != nil && $0.id == cluster.users[$0.name]?.id }
     }
 
     func isGone(_ role: String) -> Bool {
         guard role != PrivilegeGrant.everybody, role != UserRecord.adminName else { return false }
-        guard let present = cluster[role] else { return true }
+        guard let present = UserRecord.named(role, among: cluster, tenants: tenants) else { return true }
         // An archive may get a new role a moment after its first grant.
         guard let earlier = source[role] else { return false }
         return earlier.tenant != present.tenant || comparesIDs && earlier.id != present.id

@@ -96,5 +96,7 @@ public final class JWTVerifier: TokenVerifier {
     }
 
     /// Every server has `admin`: an account that happens to be called so at the provider must not own this one.
-    private static func mayUseTokens(_ user: UserRecord) -> Bool { user.mayLogIn && user.name != UserRecord.adminName }
+    private static func mayUseTokens(_ user: UserRecord) -> Bool {
+        user.mayLogIn && user.name != UserRecord.adminName && !user.isDelegate
+    }
 }

@@ -171,7 +171,8 @@ final class CatalogDescription: SessionSignals {
                 schema: table.schema, name: table.name, kind: .view, columns: table.columns.map { .init($0.name, $0.type) })
         }
         let isHome = tenant == TenantRecord.defaultName
-        let roles = principals.users.filter { isHome || $0.tenant == tenant }.map { user in
+        let roles = principals.users(withOwnersIn: catalog, streams).filter { isHome || $0.tenant == tenant }.map {
+            user in
             var role = CatalogSnapshot.Role(
                 name: user.name, isSuperuser: user.isAdministrator, mayLogIn: user.mayLogIn, memberOf: user.memberOf)
             role.id = user.id

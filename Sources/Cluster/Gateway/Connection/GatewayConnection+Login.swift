@@ -17,7 +17,7 @@ extension GatewayConnection {
         let view = try await knownView(deadline)
         let token = try await logIn(name, view, deadline)
         socket.markBusy()
-        guard let user = view.users[token?.user ?? name] else { throw Self.refused(name) }
+        guard let user = view.user(token?.user ?? name) else { throw Self.refused(name) }
         (self.user, tenant) = (user.name, user.tenant)
         database = named["database"] ?? ""
         secret = view.secret ?? ""
@@ -32,7 +32,7 @@ extension GatewayConnection {
     /// As `login`, for a client who has proved its identity to another protocol of this process.
     func admit(_ opening: SessionOpening) async throws(LeibrixError) -> Bool {
         let view = directory.view
-        guard let user = view.users[opening.user] else { throw Self.refused(opening.user) }
+        guard let user = view.user(opening.user) else { throw Self.refused(opening.user) }
         (self.user, tenant, secret) = (user.name, user.tenant, view.secret ?? "")
         directory.loggedIn(key, as: user.name)
         if !user.isAdministrator || tenant != TenantRecord.defaultName { try await count() }

@@ -31,7 +31,7 @@ struct RequestRouter: RequestForwarder {
 
     func forward(_ request: [UInt8], sql: String?, _ opening: SessionOpening, from client: Socket) async throws(LeibrixError) -> Bool {
         let view = directory.view
-        guard let tenant = view.users[opening.user]?.tenant ?? Visitor.tenant(ofUser: opening.user) else {
+        guard let tenant = view.user(opening.user)?.tenant ?? Visitor.tenant(ofUser: opening.user) else {
             throw GatewayConnection.refused(opening.user)
         }
         guard opening.database != ReplicaProtocol.database else {

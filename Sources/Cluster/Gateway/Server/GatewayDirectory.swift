@@ -62,7 +62,7 @@ final class GatewayDirectory: Sendable {
             let users = state.view.users
             state.view.hear(news, keys: keys)
             if state.view.users != users {
-                for (key, entry) in state.entries where entry.user.map({ state.view.users[$0] == nil }) == true {
+                for (key, entry) in state.entries where entry.user.map({ state.view.user($0) == nil }) == true {
                     state.entries[key]?.isRevoked = true
                 }
             }
@@ -230,7 +230,7 @@ final class GatewayDirectory: Sendable {
 
     func loggedIn(_ key: CancelKey, as user: String) {
         state.withLock { state in
-            let isDropped = state.view.users[user] == nil
+            let isDropped = state.view.user(user) == nil
             state.entries[key]?.user = user
             state.entries[key]?.isRevoked = isDropped
         }

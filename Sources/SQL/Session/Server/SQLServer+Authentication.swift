@@ -25,7 +25,7 @@ extension SQLServer: DoorService {
                     iterations: password.iterations, salt: password.salt, storedKey: password.storedKey,
                     serverKey: password.serverKey))
         }
-        if isLoopback && user == UserRecord.adminName { return .trust }
+        if isLoopback && record.isBuiltInAdmin { return .trust }
         return .scramSHA256(unmeetable(user))
     }
 

@@ -19,7 +19,9 @@ package struct Memberships: Sendable {
 }
 
 extension PrincipalDirectory {
-    package func user(_ name: String, after changes: [UserChange]) -> UserRecord? { changes.isEmpty ? user(name) : state(after: changes).users[name] }
+    package func user(_ name: String, after changes: [UserChange]) -> UserRecord? {
+        changes.isEmpty ? user(name) : state(after: changes).user(name)
+    }
     package func roles(of name: String, after changes: [UserChange]) -> Set<String> { changes.isEmpty ? roles(of: name) : state(after: changes).roles(of: name) }
 
     package func tenant(_ name: String, after changes: [UserChange]) -> TenantRecord? {
@@ -53,6 +55,8 @@ extension PrincipalDirectory {
 }
 
 extension PrincipalDirectory.State {
+    func user(_ name: String) -> UserRecord? { UserRecord.named(name, among: users, tenants: tenants) }
+
     func roles(of name: String) -> Set<String> {
         var found: Set<String> = [name]
         var open = [name]
@@ -100,7 +104,9 @@ extension PrincipalDirectory.State {
 
     private func creating(_ user: UserRecord) throws(LeibrixError) -> ControlWrite {
         try ObjectName.check(user.name, kind: "user")
-        guard users[user.name] == nil else { throw LeibrixError(.duplicateObject, "user \"\(user.name)\" already exists", hint: "ALTER USER changes it.") }
+        guard self.user(user.name) == nil else {
+            throw LeibrixError(.duplicateObject, "user \"\(user.name)\" already exists", hint: "ALTER USER changes it.")
+        }
         _ = try PrincipalDirectory.tenant(user.tenant, self)
         return .put(.user(user))
     }

@@ -65,7 +65,7 @@ public final class PrincipalDirectory: Sendable {
 
     public var users: [UserRecord] { state.withLock { $0.users.values.sorted { $0.name < $1.name } } }
     public var tenants: [TenantRecord] { state.withLock { $0.tenants.values.sorted { $0.name < $1.name } } }
-    public func user(_ name: String) -> UserRecord? { state.withLock { $0.users[name] } }
+    public func user(_ name: String) -> UserRecord? { state.withLock { $0.user(name) } }
     public func tenant(_ name: String) -> TenantRecord? { state.withLock { $0.tenants[name] } }
     /// Another number after every change: what was asked before holds as long as it is the same. No lock.
     public var version: UInt64 { changeCount.load(ordering: .acquiring) }

@@ -67,7 +67,7 @@ public final class ControlStoreShare: Sendable {
     /// nil for what is nothing to the process.
     private func shown(_ write: ControlWrite) -> ControlWrite? {
         switch write {
-        case .put(.user(let user)) where user.tenant != tenant: .put(.user(UserRecord(name: user.name, tenant: user.tenant)))
+        case .put(.user(let user)) where user.tenant != tenant: .put(.user(user.forOtherTenants))
         case .put(.tenant(let other)) where other.name != tenant: .put(.tenant(TenantRecord(name: other.name)))
         default: write
         }
