@@ -229,6 +229,10 @@ let rooms: [Room] = [
         "Doorway", "DuckDBKit", "Platform", "PostgresInput", "QueryExecution", "QueryRouter", "SQLPlanning",
         "SQLSyntax", "StreamHost", "TableEngine", "ColumnBinding",
     ]),
+    Room(4, "SQL/Definitions", uses: [
+        "Base", "Catalog", "Columnar", "DatasetEngine", "Mirrors", "SQLSyntax", "SessionBasics", "StreamEngine",
+        "StreamHost",
+    ]),
     Room(4, "SQL/SessionCore", uses: [
         "Visitors", "Collations",
         "Acceleration", "Analyzer", "Audit", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "Coordination",
@@ -259,9 +263,10 @@ let rooms: [Room] = [
         "Acceleration", "Analyzer", "Base", "Catalog", "Columnar", "ControlStore", "DatasetEngine", "DuckDBKit",
         "Platform", "QueryExecution", "Reactor", "SQLSyntax", "SessionChanges", "SessionCore", "SessionDefinitions",
         "StreamEngine", "StreamHost", "TableEngine",
-        "ColumnBinding",
+        "ColumnBinding", "ExploreSQL", "Workspace",
     ]),
     Room(4, "SQL/SessionInspection", uses: [
+        "ColumnBinding", "ControlStore", "Definitions", "Mirrors", "Reactor", "SessionDefinitions", "Workspace",
         "Analyzer", "Base", "Catalog", "Columnar", "DuckDBKit", "Platform", "SQLPlanning", "SQLSyntax",
         "SessionAdministration", "SessionChanges", "SessionCore", "StreamEngine", "StreamHost", "TableEngine",
     ]),
@@ -317,6 +322,9 @@ let rooms: [Room] = [
     // Floor 6: what a user holds.
     Room(6, "App/Comparison", uses: [
         "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "QueryChecks", "PostgresClient",
+    ]),
+    Room(6, "App/Provisioning", uses: [
+        "Base", "Catalog", "Connectors", "Definitions", "ExploreSQL", "Platform", "SQLSyntax", "SessionBasics",
     ]),
     Room(6, "App/DropIn", uses: ["Base", "Reactor", "SQLSyntax", "Catalog", "Collations"]),
     Room(6, "App/SampleDashboards", uses: ["Base", "Platform", "DuckDBKit"]),
@@ -416,7 +424,7 @@ let rooms: [Room] = [
     ]),
     Room(6, "App/leibrix-bench", .executable, uses: ["Base", "Platform", "Leibrix", "Benchmarks"]),
     Room(6, "App/leibrix-cli", .executable, uses: [
-        "RefreshRules",
+        "RefreshRules", "Provisioning",
         "CConnectHooks", "CHeapMeter", "Confinement", "Comparison", "Catalog", "ClusterRestore",
         "Leibrix", "Base", "Platform", "Columnar", "SQLSyntax", "DuckDBKit", "WriteAheadLog", "DatasetEngine", "TableEngine", "PostgresClient", "CEdit",
     ]),
@@ -427,6 +435,7 @@ let rooms: [Room] = [
 let tests: [(path: String, uses: [String])] = [
     ("Core/TidyTests", ["Base"]),
     ("Core/BaseTests", ["Base", "Platform", "Columnar"]),
+    ("App/ProvisioningTests", ["Provisioning", "Definitions", "Catalog", "Columnar", "SQLSyntax", "Base"]),
     ("Core/BackoffTests", ["Backoff"]),
     ("Core/FairShareTests", ["FairShare"]),
     ("Core/CachingTests", ["Caching", "Columnar", "Platform"]),

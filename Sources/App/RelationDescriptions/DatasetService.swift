@@ -70,6 +70,10 @@ package final class DatasetService: DatasetDefinitions {
         engine.catalogs(tenant: tenant, in: draft).first { $0.name == name }
     }
 
+    package func catalogWithSecrets(_ name: String) -> CatalogSpec? {
+        engine.catalog(TenantName(tenant, name), in: draft)
+    }
+
     package func tables(of catalog: String, in namespace: [String]) async throws(LeibrixError) -> [[String]] {
         try await engine.tables(tenant: tenant, catalog: catalog, in: namespace, draft: draft, check: check)
     }

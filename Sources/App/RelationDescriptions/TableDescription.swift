@@ -148,18 +148,10 @@ package struct TableDescription {
     private func index(_ index: IndexDefinition, _ table: TableDefinition) -> CatalogSnapshot.Index {
         var parts = index.keys.map { part($0, table) } + index.included.map { part(.init(.column($0)), table) }
         for (place, key) in index.keys.enumerated() { parts[place].operatorClass = key.operatorClass }
-        let keys = zip(parts, index.keys).map { part, key in
-            let order = (key.isDescending ? " DESC" : "") + (key.nullsFirst == key.isDescending ? "" : key.nullsFirst ? " NULLS FIRST" : " NULLS LAST")
-            return part.sql + (key.operatorClass.map { " " + $0 } ?? "") + order
-        }
         // The index of a DEFERRABLE key bears two rows for a while, and is unique to whoever looks.
         let key = table.keys.first { $0.index == index.id }
         let isUnique = index.isUnique || key != nil
-        let definition =
-            "CREATE \(isUnique ? "UNIQUE " : "")INDEX \(sqlIdentifierIfNeeded(index.name)) ON \(sqlIdentifierIfNeeded(table.schema))."
-            + "\(sqlIdentifierIfNeeded(table.name)) USING \(index.method) (\(keys.joined(separator: ", ")))"
-            + (index.included.isEmpty ? "" : " INCLUDE (\(list(index.included, table)))") + (index.nullsNotDistinct ? " NULLS NOT DISTINCT" : "")
-            + (index.condition.map { " WHERE (\(ConditionText.bare($0)))" } ?? "")
+        let definition: String = index.createStatement(on: table)
         var described = CatalogSnapshot.Index(
             oid: index.id.rawValue, name: index.name, parts: parts, isUnique: isUnique, isPrimary: table.primaryKey?.index == index.id,
             nullsNotDistinct: index.nullsNotDistinct, definition: definition, comment: index.comment)
@@ -172,16 +164,12 @@ package struct TableDescription {
 
     private func part(_ key: IndexDefinition.Key, _ table: TableDefinition) -> CatalogSnapshot.Index.Part {
         let options = (key.isDescending ? 1 : 0) + (key.nullsFirst ? 2 : 0)
-        switch key.part {
-        case .column(let number):
-            return .init(column: places([number], table).first ?? 0, sql: list([number], table), options: options)
-        case .expression(let sql):
-            if let inner = IndexDefinition.expression(ofTerms: sql) {
-                let column = table.columns.first { [sqlIdentifier($0.name), sqlIdentifierIfNeeded($0.name)].contains(inner) }
-                return part(.init(column.map { .column($0.attributeNumber) } ?? .expression(inner)), table)
-            }
-            let type = table.derived.first { $0.sql == sql }?.type
-            return .init(column: 0, sql: SQLIdentifier.isCall(sql) ? sql : "(\(sql))", type: type ?? .varchar, options: options)
+        let sql: String = table.sql(of: key.part)
+        switch table.shown(key.part) {
+        case .column(let number): return .init(column: places([number], table).first ?? 0, sql: sql, options: options)
+        case .expression(let text):
+            let type = table.derived.first { $0.sql == text }?.type
+            return .init(column: 0, sql: sql, type: type ?? .varchar, options: options)
         }
     }
 
@@ -249,22 +237,6 @@ package struct TableDescription {
         constraint.isMatchFull = key.isMatchFull
         constraint.indexOID = parent.indexes.first { $0.isWholeKey && $0.columns.map(Set.init) == Set(key.referencedColumns) }?.id.rawValue ?? 0
         return constraint
-    }
-}
-
-/// Names as SQL shows them.
-enum SQLIdentifier {
-    /// Whether an expression is one call, which needs no brackets of its own: name(…).
-    static func isCall(_ sql: String) -> Bool {
-        guard let open = sql.firstIndex(of: "("), open > sql.startIndex, sql.last == ")",
-            sql[..<open].utf8.allSatisfy({ (0x61...0x7A).contains($0 | 0x20) || $0 == 0x5F || $0 == 0x2E || (0x30...0x39).contains($0) })
-        else { return false }
-        var depth = 0
-        for place in sql[open...].indices {
-            if sql[place] == "(" { depth += 1 } else if sql[place] == ")" { depth -= 1 }
-            if depth == 0 { return sql.index(after: place) == sql.endIndex }
-        }
-        return false
     }
 }
 

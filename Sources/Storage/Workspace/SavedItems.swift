@@ -4,8 +4,8 @@
 //
 // Names in the key are hexadecimal UTF-8. The content is opaque text, except when a page is published.
 public import Base
-internal import Catalog
-internal import ControlStore
+package import Catalog
+package import ControlStore
 internal import Platform
 
 /// A tenant's saved items, as one of its users. All its users read them; the owner or an administrator changes one.
@@ -15,6 +15,8 @@ public struct SavedItems: Sendable {
 
     let store: any ControlStore
     let user: UserRecord
+
+    package init(store: any ControlStore, user: UserRecord) { (self.store, self.user) = (store, user) }
 
     /// What the names of a tenant's settings begin with.
     public static func keyPrefix(_ tenant: String) -> String { "saved/\(WorkspaceName.hexadecimal(tenant))/" }

@@ -243,6 +243,7 @@ ADMINISTRATION = [
         "CREATE TENANT j#",
         after="DROP TENANT j#",
     ),
+    own("Administration.saved", "CREATE OR REPLACE PAGE p# AS 'from=parcels'", after="DROP PAGE p#"),
     own("Administration.dropTenant", "DROP TENANT j#", "CREATE TENANT j#", after="DROP TENANT IF EXISTS j#"),
     *(
         own(f"Show.{what.split()[0]}", f"SHOW {what.split(maxsplit=1)[-1]}")
@@ -254,6 +255,9 @@ ADMINISTRATION = [
             "epochs EPOCHS FROM parcels_dataset",
             "create CREATE SOURCE parcels_source",
             "createRelation CREATE TABLE parcels",
+            "createObject CREATE CATALOG judge",
+            "definitions",
+            "changes CHANGES FOR 'CREATE SCHEMA unknown'",
         )
     ),
 ]

@@ -28,7 +28,7 @@ extension Command {
 
 enum CommandLineTool {
     static let commands: [any Command.Type] = [
-        UpCommand.self, CompareCommand.self,
+        UpCommand.self, CompareCommand.self, ExportCommand.self, PlanCommand.self, ApplyCommand.self,
         ServeCommand.self, DemoCommand.self, SQLCommand.self, StatusCommand.self, MasterCommand.self, WorkerCommand.self, GatewayCommand.self, ClusterCommand.self,
         BenchCommand.self, CheckConfigCommand.self, BackupCommand.self,
         VerifyCommand.self, RestoreCommand.self, GenerateCommand.self, VersionCommand.self,

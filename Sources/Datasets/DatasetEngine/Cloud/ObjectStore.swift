@@ -1,5 +1,5 @@
 internal import Base
-internal import Catalog
+package import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import LakeFormats
@@ -209,7 +209,7 @@ struct ObjectStore {
 extension CatalogSpec {
     /// An endpoint means path style, as for sinks, unless its service requires a subdomain for each bucket. The style is
     /// stored as an option, because a stored catalog without one has subdomains, and keeps them while its endpoint stays.
-    func withURLStyle(replacing old: CatalogSpec?) -> CatalogSpec {
+    package func withURLStyle(replacing old: CatalogSpec?) -> CatalogSpec {
         guard let endpoint = self["endpoint"], self["url_style"] == nil, self["account"] == nil,
             !ObjectStore.lacksSubdomains(endpoint), old?["endpoint"] != endpoint || old?["url_style"] != nil,
             ![".amazonaws.com", ".aliyuncs.com", ".myqcloud.com"].contains(

@@ -78,7 +78,7 @@ extension DatasetEngine {
 
     func catalog(_ key: TenantName) -> CatalogSpec? { state.withLock { $0.catalogs[key] } }
 
-    func catalog(_ key: TenantName, in draft: DefinitionDraft?) -> CatalogSpec? {
+    package func catalog(_ key: TenantName, in draft: DefinitionDraft?) -> CatalogSpec? {
         draft?.isEmpty == false ? definitions(of: key.tenant, in: draft).catalogs[key] : catalog(key)
     }
 

@@ -5,6 +5,7 @@ extension Parser {
     mutating func administration(_ verb: String) throws(LeibrixError) -> Statement {
         advance()
         if let policy = try policy(verb) { return .administration(.policy(policy)) }
+        if let saved = try DefinitionGrammar.saved(verb, &self) { return .administration(.saved(saved)) }
         switch verb {
         case "create": return try create()
         case "alter": return try alter()

@@ -166,6 +166,7 @@ extension Parser {
             advance()
             return objects
         }
+        if let definitions = try DefinitionGrammar.show(&self) { return definitions }
         if accept("create") { return try showCreate() }
         if accept("checkpoint", "status") {
             try expectEnd()
@@ -209,7 +210,9 @@ extension Parser {
         } else if accept("lookup", "table") {
             kind = .lookup
         } else {
-            switch try expectOne(of: ["source", "stream", "sink", "table", "view"]) {
+            switch try expectOne(of: ["source", "stream", "sink", "table", "view"] + DefinitionGrammar.shownKinds) {
+            case let word where DefinitionGrammar.shownKinds.contains(word):
+                return try DefinitionGrammar.showCreate(of: word, &self)
             case let word where word == "table" || word == "view":
                 let name = try objectName("a \(word)")
                 try expectEnd()

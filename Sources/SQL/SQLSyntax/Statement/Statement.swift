@@ -202,6 +202,11 @@ public enum ShowStatement: Sendable, Hashable {
     case create(StreamObjectKind, ObjectName)
     /// SHOW CREATE TABLE, SHOW CREATE VIEW
     case createRelation(ObjectName, isView: Bool)
+    /// SHOW CREATE of the other kinds but datasets. `kind` is in lower case; a policy's name follows its relation's.
+    case createObject(kind: String, ObjectName, policy: Identifier?)
+    case definitions
+    /// SHOW CHANGES FOR 'statements', …
+    case changes([String])
 }
 
 public enum PreparedStatementCommand: Sendable, Hashable {
@@ -266,6 +271,7 @@ public enum AdministrationStatement: Sendable, Hashable {
     case dropDataset(ObjectName, ifExists: Bool)
     case refreshDataset(DatasetRefresh)
     case dataset(DatasetStatement)
+    case saved(SavedStatement)
 
     /// The command tag: "CREATE DATASET".
     public var tag: String {
@@ -290,6 +296,7 @@ public enum AdministrationStatement: Sendable, Hashable {
         case .dropDataset: "DROP DATASET"
         case .refreshDataset: "REFRESH DATASET"
         case .dataset(let statement): statement.tag
+        case .saved(let statement): statement.tag
         }
     }
 }

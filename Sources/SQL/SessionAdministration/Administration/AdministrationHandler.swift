@@ -45,6 +45,7 @@ struct AdministrationHandler: StatementWork {
             try await DatabaseHandler(context).createDatabase(name, options)
             return nil
         case .dropDatabase(let name, let ifExists, let isForced): return try await DatabaseHandler(context).dropDatabase(name, ifExists, isForced)
+        case .saved(let saved): return try await SavedItemHandler(context).perform(saved)
         default: break
         }
         guard let datasets = try context.datasets(for: statement) else {

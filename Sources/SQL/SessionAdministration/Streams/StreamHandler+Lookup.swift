@@ -1,9 +1,9 @@
-internal import Base
+package import Base
 internal import Catalog
 internal import Columnar
-internal import SQLSyntax
-internal import SessionCore
-internal import StreamHost
+package import SQLSyntax
+package import SessionCore
+package import StreamHost
 
 extension ConnectorClause {
     /// The connector of FROM or INTO, or of WITH (connector = 'files', format = 'json', …); what is left of the options is the connector's.
@@ -20,7 +20,9 @@ extension ConnectorClause {
 
 extension StreamHandler {
     /// CREATE LOOKUP TABLE, as the host takes it. The connector stands behind FROM or is an option.
-    func lookup(_ create: CreateLookup, _ name: Identifier, _ parsed: ParsedQuery) throws(LeibrixError) -> StreamObject {
+    package func lookup(_ create: CreateLookup, _ name: Identifier, _ parsed: ParsedQuery) throws(LeibrixError)
+        -> StreamObject
+    {
         var object = newObject(.lookup, name, parsed)
         for column in create.columns {
             guard !object.columns.contains(where: { $0.name == column.name.name }) else {

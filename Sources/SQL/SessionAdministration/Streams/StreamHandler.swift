@@ -225,7 +225,9 @@ package struct StreamHandler: StatementWork {
             searchPath: context.searchSchemas.map { $0 == "main" ? "public" : $0 }.filter { !hidden.contains($0) })
     }
 
-    private func source(_ create: CreateSource, _ name: Identifier, _ parsed: ParsedQuery) throws(LeibrixError) -> StreamObject {
+    package func source(_ create: CreateSource, _ name: Identifier, _ parsed: ParsedQuery) throws(LeibrixError)
+        -> StreamObject
+    {
         var (object, create) = (newObject(.source, name, parsed), create)
         let shardOptions = create.options.filter { Sharding.options.contains($0.name.name) }
         if !shardOptions.isEmpty { object.sharding = try Sharding(shardOptions.map(\.spec)) }

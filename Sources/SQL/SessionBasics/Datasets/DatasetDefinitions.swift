@@ -9,6 +9,7 @@ public protocol DatasetDefinitions: DatasetAdministration {
     func definition(of name: String) -> DatasetSpec?
     /// Without its secrets.
     func catalog(_ name: String) -> CatalogSpec?
+    func catalogWithSecrets(_ name: String) -> CatalogSpec?
     func tables(of catalog: String, in namespace: [String]) async throws(LeibrixError) -> [[String]]
     /// Those that columns of the catalog's tables have.
     func enums(of catalog: String) async throws(LeibrixError) -> [SourceEnum]

@@ -1,6 +1,8 @@
 internal import SQLSyntax
 
 extension SettingDefinition {
+    package var isList: Bool { if case .list = kind { true } else { false } }
+
     /// Every setting, by name in lower case.
     package static let table: [String: SettingDefinition] = Dictionary(
         uniqueKeysWithValues: all.map { ($0.name.lowercased(), $0) })

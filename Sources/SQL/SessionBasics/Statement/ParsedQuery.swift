@@ -43,7 +43,7 @@ package final class ParsedQuery: Sendable {
 
     private static func shown(_ sql: String, _ parsed: ParsedStatement, _ fingerprint: Fingerprint) -> String {
         switch parsed.statement {
-        case .administration(.createUser), .administration(.alterUser): fingerprint.text
+        case .administration(.createUser), .administration(.alterUser), .show(.changes): fingerprint.text
         case .administration(.createCatalog), .administration(.dataset), .stream: shortened(parsed.text.withoutSecrets)
         default: shortened(sql)
         }

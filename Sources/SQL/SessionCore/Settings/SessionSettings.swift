@@ -269,10 +269,6 @@ package struct SessionSettings: Sendable {
     }
 }
 
-extension SettingDefinition {
-    package var isList: Bool { if case .list = kind { true } else { false } }
-}
-
 extension SessionSettings {
     /// The elements of a list of names as a setting's value spells it: a, "B c".
     static func listElements(_ value: String) -> [String] {

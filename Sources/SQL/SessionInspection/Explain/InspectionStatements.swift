@@ -38,6 +38,7 @@ package struct InspectionStatements: StatementFamily {
 
     package func perform(_ parsed: ParsedQuery, in session: SQLSession) async throws(LeibrixError) -> SQLExecution? {
         guard case .show(let show) = parsed.statement else { return nil }
+        if let rows = try await DefinitionsHandler(session.context).perform(show, parsed) { return rows }
         return try ShowHandler(session.context).showRows(show)
     }
 }

@@ -1,17 +1,21 @@
 internal import Base
 internal import Catalog
+internal import ColumnBinding
+internal import Definitions
 internal import SQLSyntax
 internal import SessionCore
 internal import TableEngine
 
 extension ShowHandler {
-    /// SHOW CREATE TABLE and VIEW: a statement that would make it, from pg_catalog. Indexes of a table that belong to no constraint are statements of their
-    /// own behind it.
+    /// SHOW CREATE TABLE and VIEW: a statement that would make it. Indexes of a table that belong to no constraint
+    /// are statements of their own behind it.
     func showCreateRelation(_ name: SQLSyntax.ObjectName, isView: Bool) throws(LeibrixError) -> String {
         let found = try context.names.lookup(name)
         switch found {
         case .view(let id)? where isView:
-            if let view = context.tableCatalog.view(id) { return Self.createView(view.schema, view.name) }
+            guard let view = context.tableCatalog.view(id) else { break }
+            let statement: String = view.createStatement(query: context.boundDefinitions.definition(of: view))
+            return "SELECT \(sqlString(view.name)) AS name, \(sqlString(statement)) AS create_statement"
         case .table(let id)? where !isView:
             if let table = context.tableCatalog.table(id) { return Self.createTable(table.schema, table.name) }
         default: break
@@ -21,13 +25,6 @@ extension ShowHandler {
 
     private static func relation(_ schema: String, _ name: String) -> String {
         "c.relname = \(sqlString(name)) AND n.nspname = \(sqlString(schema))"
-    }
-
-    private static func createView(_ schema: String, _ name: String) -> String {
-        """
-        SELECT c.relname AS name, 'CREATE VIEW ' || quote_ident(n.nspname) || '.' || quote_ident(c.relname) || ' AS ' || pg_get_viewdef(c.oid) AS create_statement
-        FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE \(relation(schema, name))
-        """
     }
 
     private static func createTable(_ schema: String, _ name: String) -> String {

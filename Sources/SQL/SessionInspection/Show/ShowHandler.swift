@@ -34,6 +34,7 @@ struct ShowHandler: StatementWork {
         case .checkpointStatus: return try await objects(text, "SELECT * FROM leibrix.checkpoints ORDER BY checkpoint DESC NULLS FIRST")
         case .create(let kind, let name): return try await objects(text, try showCreate(kind, name))
         case .createRelation(let name, let isView): return try await objects(text, try showCreateRelation(name, isView: isView))
+        case .createObject, .definitions, .changes: columns = DefinitionsHandler.columns(of: show)
         case .epochs(let name):
             let dataset = try context.names.requireDataset(name).description
             let mine = "tenant = \(sqlString(context.user.tenant)) AND dataset = \(sqlString(dataset))"

@@ -20,7 +20,7 @@ public struct TenantPlaces: Sendable, Hashable {
 
     public static let optionNames = ["folders", "buckets", "hosts", "variables", "credentials", "jdbc_drivers"]
 
-    static var members: [(name: String, path: WritableKeyPath<TenantPlaces, [String]>)] {
+    package static var members: [(name: String, path: WritableKeyPath<TenantPlaces, [String]>)] {
         [
             ("folders", \.folders), ("buckets", \.buckets), ("hosts", \.hosts), ("variables", \.variables),
             ("credentials", \.credentials), ("jdbc_drivers", \.jdbcDrivers),

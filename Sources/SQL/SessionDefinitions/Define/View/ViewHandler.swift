@@ -57,7 +57,7 @@ struct ViewHandler: StatementWork {
         return view
     }
 
-    private func viewDefinition(
+    func viewDefinition(
         _ create: CreateView, _ schema: String, _ name: String, _ old: ViewDefinition?, _ parsed: ParsedQuery
     ) async throws(LeibrixError) -> ViewDefinition {
         try refuseChange(in: create.query, parsed)

@@ -1,0 +1,106 @@
+// A folder for each tenant. Export chooses these paths, but only those of models and pages have a meaning:
+//
+//   TENANT/tenant.sql
+//   TENANT/KINDs/[SCHEMA.]NAME.sql    with the object's grants, policies, indexes and rollups
+//   TENANT/models/SCHEMA.NAME.json
+//   TENANT/pages/NAME.txt
+internal import Base
+internal import Definitions
+internal import Platform
+
+package struct SourceFile: Sendable, Equatable {
+    /// Below its tenant's folder.
+    package let path: String
+    package let text: String
+
+    package init(path: String, text: String) { (self.path, self.text) = (path, text) }
+
+    static func path(of kind: Definition.Kind, schema: String, name: String) -> String {
+        guard kind != .tenant else { return "tenant.sql" }
+        let folder = String(kind.rawValue.map { $0 == " " ? "_" : $0 }) + (kind == .defaults ? "" : "s")
+        let stem: String = (schema.isEmpty ? [name] : [schema, name]).map(fileName).joined(separator: ".")
+        return "\(folder)/\(stem).\(kind == .model ? "json" : kind == .page ? "txt" : "sql")"
+    }
+
+    /// Any name as one part of a path, without dots.
+    static func fileName(_ name: String) -> String {
+        PercentEncoding.encoded(name.utf8) { byte in
+            let character = Character(Unicode.Scalar(byte))
+            return byte >= 128 || character.isLetter || character.isNumber || "_-@".contains(character)
+        }
+    }
+
+    /// The model or page that it is; nil for SQL.
+    var savedKey: DefinitionKey? {
+        guard !path.hasSuffix(".sql") else { return nil }
+        let file: Substring = path.split(separator: "/").last ?? ""
+        let parts: [String] = file.split(separator: ".").dropLast().map { PercentEncoding.lenientlyDecoded(String($0)) }
+        guard path.hasSuffix(".json") else { return DefinitionKey(.page, name: parts.joined(separator: ".")) }
+        return DefinitionKey(.model, schema: parts.dropLast().last ?? "public", name: parts.last ?? "")
+    }
+}
+
+package struct ConfigurationFolder: Sendable {
+    private static let fileBytesMax: Int = 16 << 20
+    private static let depthMax: Int = 16
+
+    let path: String
+
+    package init(_ path: String) { self.path = path }
+
+    var exists: Bool { Files.exists(path) }
+
+    func create() throws(LeibrixError) { try Files.createDirectory(path) }
+
+    /// Those that have a file.
+    func tenants() throws(LeibrixError) -> [String: [SourceFile]] {
+        var found: [String: [SourceFile]] = [:]
+        for entry in try Files.list(path) where !entry.name.hasPrefix(".") {
+            guard Files.status("\(path)/\(entry.name)")?.isDirectory == true else {
+                guard entry.name.hasSuffix(".sql") else { continue }
+                throw LeibrixError(
+                    .configuration, "\(path)/\(entry.name) belongs to no tenant",
+                    hint: "Move it into a tenant's folder, such as \(path)/default.")
+            }
+            let files: [SourceFile] = try files(in: "\(path)/\(entry.name)", below: [])
+            if !files.isEmpty { found[PercentEncoding.lenientlyDecoded(entry.name)] = files }
+        }
+        return found
+    }
+
+    private func files(in root: String, below: [String]) throws(LeibrixError) -> [SourceFile] {
+        var found: [SourceFile] = []
+        for name in try Files.list(([root] + below).joined(separator: "/")).map(\.name).sorted() {
+            let relative: String = (below + [name]).joined(separator: "/")
+            guard !name.hasPrefix("."), let status = Files.status("\(root)/\(relative)") else { continue }
+            let ending: String = below == ["models"] ? ".json" : below == ["pages"] ? ".txt" : ".sql"
+            guard status.isDirectory || name.hasSuffix(ending) || name.hasSuffix(".sql") else { continue }
+            guard below.count < Self.depthMax, status.size <= Self.fileBytesMax else {
+                throw LeibrixError(
+                    .limitExceeded, "\(root)/\(relative) is too large, or lies too deep",
+                    hint: "A file has up to 16 MB, below up to \(Self.depthMax) folders.")
+            }
+            if status.isDirectory {
+                found += try files(in: root, below: below + [name])
+            } else if let text = String(validating: try Files.read("\(root)/\(relative)"), as: UTF8.self) {
+                found.append(SourceFile(path: relative, text: text))
+            } else {
+                throw LeibrixError(.configuration, "\(root)/\(relative) is not UTF-8", hint: "Convert it.")
+            }
+        }
+        return found
+    }
+
+    /// Leaves equal files alone, and deletes the `old` ones that are not among the new.
+    func write(_ files: [SourceFile], of tenant: String, replacing old: [SourceFile]) throws(LeibrixError) {
+        let root = "\(path)/\(SourceFile.fileName(tenant))"
+        var former = Dictionary(uniqueKeysWithValues: old.map { ($0.path, $0.text) })
+        var folders: Set<String> = []
+        for file in files where former.removeValue(forKey: file.path)?.utf8.elementsEqual(file.text.utf8) != true {
+            let folder: String = ([root[...]] + file.path.split(separator: "/").dropLast()).joined(separator: "/")
+            if folders.insert(folder).inserted { try Files.createDirectory(folder) }
+            try Files.replace("\(root)/\(file.path)", with: Array(file.text.utf8))
+        }
+        for gone in former.keys { try Files.remove("\(root)/\(gone)") }
+    }
+}
