@@ -38,11 +38,7 @@ package final class Admission: Sendable {
         var queue: FairQueue<Turn> = FairQueue()
         var roles: RoleTurns = RoleTurns()
 
-        var hasRoom: Bool { running < runningMax }
-
-        func hasRoom(for role: Int) -> Bool {
-            hasRoom && (!roles.givesWay(role) || roles.running(role) < max(runningMax / 2, 1))
-        }
+        func hasRoom(for role: Int) -> Bool { roles.mayBegin(role, busy: running, of: runningMax) }
 
         mutating func begin(_ turn: inout Turn, at now: UInt64) {
             running += 1
@@ -50,7 +46,7 @@ package final class Admission: Sendable {
             turn.givesWay = roles.givesWay(turn.role)
         }
 
-        /// More than one only after a role has stopped giving way.
+        /// More than one only after `roles` has held a role back.
         mutating func takeWaiting(at now: UInt64) -> [Turn] {
             var turns: [Turn] = []
             while queue.count > 0 {

@@ -23,9 +23,18 @@ struct RoleTurnsTests {
 
     @Test func aHeavyRoleGivesWayUntilTheOtherHasLeft() {
         var turns = turns(isLightProtected: true)
-        #expect(turns.givesWay(heavy) && !turns.givesWay(light) && turns.running(heavy) == 2)
+        #expect(turns.givesWay(heavy) && !turns.givesWay(light))
+        #expect(!turns.mayBegin(heavy, busy: 2, of: 4) && turns.mayBegin(heavy, busy: 2, of: 6))
         turns.arrive(heavy, isProtected: true, atNanos: 70_000 * ms)
-        #expect(!turns.givesWay(heavy))
+        #expect(!turns.givesWay(heavy) && turns.mayBegin(heavy, busy: 3, of: 4))
+    }
+
+    @Test func theLastThreadIsKeptBeforeAnyRoleIsHeavy() {
+        var turns = RoleTurns()
+        for role in [light, heavy] { turns.arrive(role, isProtected: true, atNanos: 0) }
+        for _ in 0..<3 { turns.begin(heavy, atNanos: 0) }
+        #expect(!turns.mayBegin(heavy, busy: 3, of: 4) && turns.mayBegin(light, busy: 3, of: 4))
+        #expect(!turns.mayBegin(light, busy: 4, of: 4) && turns.mayBegin(heavy, busy: 0, of: 1))
     }
 
     @Test func nobodyGivesWayToAnUnprotectedRole() { #expect(!turns(isLightProtected: false).givesWay(heavy)) }

@@ -37,7 +37,7 @@ package final class UsageMeter: Sendable {
 
     package func add(cpuNanos nanos: Int) {
         counters.cpuNanos.wrappingAdd(nanos, ordering: .relaxed)
-        for quota in quotas { quota.budget.add(nanos: nanos) }
+        if hasQuota { for quota in quotas { quota.budget.add(nanos: nanos) } }
     }
 
     package func add(queuedNanos nanos: UInt64) { counters.queuedNanos.wrappingAdd(Int(nanos), ordering: .relaxed) }
