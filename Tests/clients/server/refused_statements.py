@@ -22,6 +22,8 @@ with Server(*sys.argv[1:3]) as server:
         """a definition that is not understood shows no secret"""
         refusal(server, "CREATE USER ana PASSWORD opensesame")
         equal(logged("state", "CREATE …"), [("failed",)])
+        refusal(server, "SELECT 1; CREATE USER ana PASSWORD 'opensesame'" + "; END" * 100_000)
+        equal(logged("state", "SELECT …"), [("failed",)])
         assert "opensesame" not in str(server.execute("SELECT query, error FROM leibrix.queries").fetchall())
 
     @checked

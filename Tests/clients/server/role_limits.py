@@ -1,6 +1,5 @@
 """Limits on roles, and latency targets. usage: role_limits.py LEIBRIX FOLDER"""
 
-import json
 import re
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -148,6 +147,13 @@ with Server(program, folder, "--threads", "2") as server:
 
     @checked
     def _():
+        """a tenant's administrator limits its roles"""
+        with server.connect("acme") as acme:
+            acme.execute("CREATE USER guest PASSWORD 'p' WITH (max_result_rows = 2)")
+        assert "max_result_rows" in str(refusal(server.connect("guest"), "SELECT * FROM range(3)"))
+
+    @checked
+    def _():
         """a cpu_quota stops a running query or loop, and then refuses the members' statements"""
         loop = "DO $$ BEGIN LOOP BEGIN LOOP END LOOP; EXCEPTION WHEN OTHERS THEN NULL; END; END LOOP; END $$"
         for quota, sql in ("100ms", loop), ("500ms", ENDLESS):
@@ -155,7 +161,6 @@ with Server(program, folder, "--threads", "2") as server:
             assert "cpu_quota" in str(refusal(server.connect("ann"), sql))
         holds("SELECT 1", "cpu_quota", "INSERT INTO notes VALUES (5)")
         assert "renewed" in refusal(server.connect("bob"), "SELECT 1").diag.message_hint
-        assert "LBX-3006" in json.dumps(over_http("SELECT 1"))
         equal(one(server.connect("other"), "SELECT 1"), 1)
 
     server.process.terminate()

@@ -12,7 +12,9 @@ extension QueryLog {
         guard let lexed = try? SQLText(sql) else { return }
         let verb: String = lexed.tokens.first { $0.kind == .word }.map(lexed.lowered) ?? ""
         // Secrets cannot be found in a definition that is not understood, and a syntax error may quote one.
-        let isShown: Bool = Self.verbsWithoutSecrets.contains(verb)
+        // A text that could not be split may have such a definition after its first statement.
+        let isSingle: Bool = !lexed.tokens.dropLast(2).contains { $0.kind == .semicolon }
+        let isShown: Bool = isSingle && Self.verbsWithoutSecrets.contains(verb)
         let text: String = ParsedQuery.shortened(isShown ? sql : verb.uppercased() + " …")
         let reason: String = (isShown ? error : LeibrixError(error.code, "the statement was refused")).description
         let micros: Int64 = clock.wallMicros()

@@ -40,6 +40,8 @@ extension SQLSession: ToolCallRecording {
     package func recordToolCall(_ call: String, error: LeibrixError?, ranStatement: Bool) {
         audit(.toolCall, statement: call, error: error)
         if let error, !ranStatement { server.queries.noteRefusal(of: call, error, identity, server.clock) }
+        // The usage has a failed call from the end of its transaction.
+        if error == nil, !ranStatement { usage.begin(.other, application: application).map(usage.endInPlace) }
     }
 
     /// A read-only transaction may still signal, notify and lock. An agent's call affects no other session.

@@ -16,7 +16,7 @@ import Testing
     static let pages = [
         "README", "docs/reference/sql", "docs/reference/datasets", "docs/reference/tables",
         "docs/guides/dashboards", "docs/guides/slow-dashboards", "docs/reference/streams", "docs/operate/tenants",
-        "docs/operate/troubleshooting",
+        "docs/operate/troubleshooting", "docs/operate/usage",
     ]
 
     @Test func statementsWork() throws {
