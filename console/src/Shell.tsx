@@ -3,6 +3,7 @@ import { ErrorNote } from "./components/basics";
 import { Icon, IconButton } from "./components/Icon";
 import { request } from "./lib/api";
 import { useLoad, useSession, useWindowEvent } from "./lib/hooks";
+import { AccessPage } from "./pages/access/AccessPage";
 import { ApiPage } from "./pages/ApiPage";
 import { DatasetsPage } from "./pages/datasets/DatasetsPage";
 import { ExplorePage } from "./pages/explore/ExplorePage";
@@ -10,6 +11,7 @@ import { PerformancePage } from "./pages/performance/PerformancePage";
 import { QueryPage } from "./pages/query/QueryPage";
 import { StreamsPage } from "./pages/streams/StreamsPage";
 import { TenantsPage } from "./pages/TenantsPage";
+import { UsagePage } from "./pages/usage/UsagePage";
 
 const PAGES = [
   { id: "explore", title: "Explore", help: "guides/explore.html", content: <ExplorePage /> },
@@ -19,6 +21,8 @@ const PAGES = [
   { id: "tenants", title: "Tenants", help: "operate/tenants.html", content: <TenantsPage /> },
   { id: "api", title: "API", help: "clients/http.html", content: <ApiPage /> },
   { id: "performance", title: "Performance", help: "guides/slow-dashboards.html", content: <PerformancePage /> },
+  { id: "usage", title: "Usage", help: "guides/business-units.html", content: <UsagePage /> },
+  { id: "access", title: "Access", help: "operate/access.html", content: <AccessPage /> },
 ] as const;
 
 /** A page that fails to render must not take the editor's text with it. */

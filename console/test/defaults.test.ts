@@ -195,6 +195,8 @@ test("a label leaves out the prefix that all columns share", () => {
   for (const names of [["l_tax", "l_day", "id"], ["q_1", "q_2", "q_3"], ["shop_id", "shop_name"], []]) {
     assert.equal(prefix(...names), "");
   }
+  assert.equal(prefix("ps_cost", "ps_part", "ps_supplier"), "ps_");
+  for (const word of ["temp", "max", "is"]) assert.equal(prefix(`${word}_min`, `${word}_max`, `${word}_avg`), "");
   const join = { name: "order.customer", parent: "order" };
   const field = columnField({ name: "c_segment", type: "VARCHAR" }, join, "c_");
   assert.deepEqual([field.name, field.label], ["order.customer.c_segment", "customer segment"]);

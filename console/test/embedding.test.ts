@@ -39,7 +39,7 @@ test("a statement that mostly waited is not blamed on its obstacle", () => {
 test("much CPU time for few rows is blamed on what is computed for each", () => {
   const run = { route: "local", calls: 2, cpu_ms: 616, mean_elapsed_ms: 400 };
   assert.match(diagnose({ ...run, scanned_rows: 400_000 }).cause, /for each row/);
-  assert.equal(diagnose({ ...run, scanned_rows: 40_000_000 }).cause, "it scanned its rows");
+  assert.equal(diagnose({ ...run, scanned_rows: 40_000_000 }).cause, "it scanned 40,000,000 rows");
 });
 
 test("the statements of one leaderboard have different titles", () => {

@@ -248,14 +248,15 @@ with (
 
     @checked
     def _():
-        """Tenants: use against quota, and a running query is cancelled"""
+        """Tenants shows use against quota, and Performance cancels a running query"""
         acme = server.tenant("acme", "memory = '512MB', concurrency = 8, connections = 4, max_datasets = 20")
         acme.pgconn.send_query(ENDLESS.encode())
         go("Tenants")
         shows("1 of 8", card("Tenants"))
-        shows(MARKUP, card("Queries"))
         look("tenants")
-        press("Running")
+        go("Performance")
+        shows(MARKUP, card("Statements"))
+        shows("acme", card("Running now"))
         press("Cancel")
         eventually(lambda: not is_running(ENDLESS))
 
@@ -271,7 +272,7 @@ with (
     @checked
     def _():
         """a user without rights signs in by password, and sees every page without an error"""
-        server.execute("ALTER USER admin PASSWORD 'p'")
+        server.execute("GRANT SELECT ON visits TO ana; ALTER USER admin PASSWORD 'p'")
         page.reload()
         fill({"User": MARKUP, "Password": "wrong"})
         press("Sign in")
@@ -309,9 +310,13 @@ with (
 
         @checked
         def _():
-            """at a gateway the console lists the workers"""
+            """at a gateway the console lists the workers, their usage and the roles"""
             go("Tenants")
             shows("w1", card("Workers"))
             look("cluster")
+            for title, text in ("Usage", "CPU seconds"), ("Access", "Administrator"):
+                go(title)
+                shows(text)
+                expect(page.get_by_role("alert")).to_have_count(0)
 
 done()

@@ -103,12 +103,12 @@ with Server(program, folder) as server, sync_playwright() as playwright:
         page.set_viewport_size({"width": 390, "height": 800})
         expect(page.get_by_role("navigation")).to_be_hidden()
         links = set()
-        for title in "Query", "Datasets", "Streams", "Tenants", "API", "Performance", "Explore":
+        for title in "Query", "Datasets", "Streams", "Tenants", "API", "Performance", "Usage", "Access", "Explore":
             tab.press("Menu")
             tab.go(title)
             expect(page.get_by_role("button", name="Menu")).to_have_text(title)
             links.add(page.get_by_role("link", name="Help").get_attribute("href"))
-        equal([get("/" + link) for link in links], [200] * 7)
+        equal([get("/" + link) for link in links], [200] * 9)
 
     @checked
     def search():

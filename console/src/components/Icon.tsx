@@ -4,6 +4,8 @@ const PATHS = {
   streams: "M1.5 8h3l2-5 3 10 2-5h3",
   tenants: "M2 14V2.5h7V14M9 6.5h5V14M1 14h14M4.5 5.5h2M4.5 8.5h2",
   performance: "M3.4 13a6.2 6.2 0 1 1 9.2 0M8 9.5L10.8 6",
+  usage: "M2 2.5v11h12M4.5 10.5l3-3.5 2.5 2 3.5-4.5",
+  access: "M3.5 7.5h9v6h-9zM5.5 7.5V5a2.5 2.5 0 0 1 5 0v2.5",
   api: "M5 4L1.5 8 5 12M11 4l3.5 4-3.5 4M9 3L7 13",
   explore: "M3 13.5V9M8 13.5v-11M13 13.5V6",
   table: "M2 3h12v10H2zM2 6.5h12M6.5 6.5V13",

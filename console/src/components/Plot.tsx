@@ -62,7 +62,10 @@ export function Plot(props: Props) {
   useEffect(() => {
     const datasets = series.map(({ name, values }, index) => {
       const color = COLORS[index % COLORS.length];
-      const line = { backgroundColor: `${color}22`, borderWidth: 2, pointRadius: labels.length < 32 ? 2 : 0 };
+      // A value between two gaps has no line.
+      const isAlone = (at: number) => values[at - 1] == null && values[at + 1] == null;
+      const pointRadius = values.map((_, at) => (labels.length < 32 || isAlone(at) ? 2 : 0));
+      const line = { backgroundColor: `${color}22`, borderWidth: 2, pointRadius };
       const borderRadius = kind === "stacked" ? 0 : 3;
       const bar = { backgroundColor: color, borderRadius, maxBarThickness: kind === "bars" ? 18 : 48 };
       const style = kind === "line" ? line : bar;

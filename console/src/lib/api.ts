@@ -139,7 +139,7 @@ export async function request(method: string, path: string, options?: RequestOpt
 function interrupted(): never {
   if (isEmbedded) throw new Error("This could not be loaded.");
   throw Object.assign(new Error("The statement ended before its last row."), {
-    hint: "The failed queries on the Tenants page show the reason.",
+    hint: "Under Performance, Failed or refused shows the reason.",
   });
 }
 

@@ -25,3 +25,23 @@ export function splitStatements(script: string): Statement[] {
   }
   return statements;
 }
+
+/** The items of a list such as `id BIGINT, "a, b" DECIMAL(10,2)`. */
+export function listItems(list: string): string[] {
+  const items = [""];
+  let depth = 0;
+  for (const [token] of list.matchAll(/"[^"]*"|'[^']*'|./gs)) {
+    depth += Number(token === "(") - Number(token === ")");
+    if (token === "," && !depth) items.push("");
+    else items[items.length - 1] += token;
+  }
+  return items.map((item) => item.trim());
+}
+
+/** The items that only the first list has, and those that only the second has. Of a new order, all that moved. */
+export function listDifference(before: string, after: string): [string[], string[]] {
+  const [old, now] = [listItems(before), listItems(after)];
+  const [removed, added] = [old.filter((item) => !now.includes(item)), now.filter((item) => !old.includes(item))];
+  if (removed.length || added.length) return [removed, added];
+  return [old.filter((item, index) => item !== now[index]), now.filter((item, index) => item !== old[index])];
+}

@@ -1,10 +1,9 @@
-import { useState } from "react";
-import { Card, ErrorNote, Figures, Page, Route, State, Tabs, Usage } from "../components/basics";
+import { Card, ErrorNote, Figures, Page, State, Usage } from "../components/basics";
 import { Table } from "../components/Table";
-import { query, select } from "../lib/api";
-import { bytes, count, duration, moment, sum } from "../lib/format";
-import { openInEditor, useAction, useLoad, useSession } from "../lib/hooks";
-import { Sender, senderText } from "./performance/statements";
+import { select } from "../lib/api";
+import { bytes, count, duration, sum } from "../lib/format";
+import { useLoad, useSession } from "../lib/hooks";
+import { lastDay, loadUsage } from "./usage/usage";
 
 type Limits = Record<"memory_bytes" | "concurrency" | "connections" | "max_datasets" | "max_epochs", number | null>;
 type Use = Record<"datasets" | "epochs" | "bytes" | "sessions", number>;
@@ -16,17 +15,7 @@ interface Tenant extends Limits, Use {
   cpu_time_ms: number | null;
 }
 
-interface LoggedQuery extends Sender {
-  session: number;
-  state: string;
-  query: string;
-  started_at: string;
-  elapsed_ms: number;
-  rows: number;
-  route: string;
-  peak_memory: number | null;
-  error: string | null;
-}
+interface Load { tenant: string; running: number; peak_memory: number | null }
 
 interface Worker {
   worker: string;
@@ -47,57 +36,11 @@ const TENANTS = `
   ORDER BY t.name`;
 
 // The console's own polling would swamp the figures.
-const QUERIES = `
-  SELECT session, tenant, q."user", state, query, started_at, elapsed_ms, rows, route, peak_memory, error,
-         page, visitor
-  FROM leibrix.queries q
+const LOADS = `
+  SELECT tenant, count(*) FILTER (WHERE state = 'running') AS running, max(peak_memory) AS peak_memory
+  FROM leibrix.queries
   WHERE door <> 'http' OR (query NOT LIKE '%FROM leibrix.%' AND query NOT LIKE '%FROM information_schema.%')
-  ORDER BY started_at DESC LIMIT 5000`;
-
-const running = (queries: LoggedQuery[]) => queries.filter(({ state }) => state === "running");
-
-/** Slowest first. A subscription lasts as long as its client likes, so it has no latency. */
-const finished = (queries: LoggedQuery[]) => queries
-  .filter(({ state, route }) => state === "finished" && route !== "stream").sort((a, b) => b.elapsed_ms - a.elapsed_ms);
-
-function percentile(queries: LoggedQuery[], percent: number): string {
-  const sorted = finished(queries);
-  return duration(sorted[Math.floor(sorted.length * (100 - percent) / 100)]?.elapsed_ms);
-}
-
-function Queries({ queries, onChange }: { queries: LoggedQuery[]; onChange: () => void }) {
-  const [list, setList] = useState("Slowest");
-  const action = useAction();
-  const lists: Record<string, LoggedQuery[]> = {
-    Running: running(queries),
-    Slowest: finished(queries),
-    Failed: queries.filter(({ error }) => error),
-    Recent: queries,
-  };
-  const cancel = ({ session }: LoggedQuery) =>
-    action.run(() => query(`SELECT pg_cancel_backend(${session})`).then(onChange));
-  return (
-    <Card title="Queries" actions={<Tabs label="List" options={Object.keys(lists)} value={list} onChange={setList} />}>
-      <ErrorNote error={action.error} />
-      <Table rows={lists[list]} empty="No such queries in the log." numeric={["Time", "Rows", "Memory"]} columns={{
-        Query: (row) => (
-          <>
-            <button className="link sql" title={row.query} onClick={() => openInEditor(row.query)}>{row.query}</button>
-            {row.error && <p className="clip bad" title={row.error}>{row.error}</p>}
-          </>
-        ),
-        User: (row) => <>{senderText(row)} <span className="muted">· {row.tenant}</span></>,
-        "Started (UTC)": (row) => moment(row.started_at),
-        Route: (row) => <Route route={row.route} />,
-        Time: (row) => duration(row.elapsed_ms),
-        Rows: (row) => count(row.rows),
-        Memory: (row) => bytes(row.peak_memory),
-        State: (row) => row.state === "running"
-          ? <button className="danger" onClick={() => cancel(row)}>Cancel</button> : <State state={row.state} />,
-      }} />
-    </Card>
-  );
-}
+  GROUP BY tenant`;
 
 function Workers() {
   const workers = useLoad(() => select<Worker>("SELECT * FROM leibrix.workers ORDER BY worker"), [], 3_000);
@@ -116,20 +59,21 @@ function Workers() {
 }
 
 export function TenantsPage() {
-  const { systemTables } = useSession();
-  const state = useLoad(() => Promise.all([select<Tenant>(TENANTS), select<LoggedQuery>(QUERIES)]), [], 3_000);
-  const [tenants, queries] = state.data ?? [[], []];
-  const queriesOf = ({ name }: Tenant) => queries.filter(({ tenant }) => tenant === name);
-  const peakMemory = (row: Tenant) => Math.max(0, ...queriesOf(row).map(({ peak_memory }) => peak_memory ?? 0));
-  const scope = systemTables.has("assignments") ? "at the worker that answers" : "in the server's log";
+  const { user, systemTables } = useSession();
+  const state = useLoad(() => Promise.all([select<Tenant>(TENANTS), select<Load>(LOADS)]), [], 3_000);
+  const usage = useLoad(() => loadUsage("Tenant", lastDay(Date.now()), user.tenant), [], 30_000);
+  const [tenants, loads] = state.data ?? [[], []];
+  const loadOf = ({ name }: Tenant) => loads.find(({ tenant }) => tenant === name);
+  const usageOf = ({ name }: Tenant) => usage.data?.find(({ tenant, period }) => tenant === name && !period);
+  const about = "Use against quotas, and the latency of queries in the last 24 hours.";
   return (
-    <Page title="Tenants and cluster" about={`Use against quotas, and the recent queries ${scope}.`} state={state}>
+    <Page title="Tenants and cluster" about={about} state={state}>
+      <ErrorNote error={usage.error} />
       <Figures figures={{
         Sessions: count(sum(tenants.map((row) => row.sessions))),
-        "Running queries": count(running(queries).length),
-        "Median latency": percentile(queries, 50),
-        "95th percentile": percentile(queries, 95),
-        "99th percentile": percentile(queries, 99),
+        "Running queries": count(sum(loads.map((row) => row.running))),
+        Datasets: count(sum(tenants.map((row) => row.datasets))),
+        Data: bytes(sum(tenants.map((row) => row.bytes))),
       }} />
       <Card title="Tenants">
         <Table rows={tenants} numeric={["Memory", "CPU time", "Data", "p50", "p95", "p99"]} columns={{
@@ -142,19 +86,20 @@ export function TenantsPage() {
           ),
           Memory: (row) => bytes(row.process_memory_bytes),
           "CPU time": (row) => duration(row.cpu_time_ms),
-          "Peak query memory": (row) => <Usage used={peakMemory(row)} limit={row.memory_bytes} format={bytes} />,
-          Running: (row) => <Usage used={running(queriesOf(row)).length} limit={row.concurrency} format={count} />,
+          "Peak query memory": (row) => (
+            <Usage used={loadOf(row)?.peak_memory ?? 0} limit={row.memory_bytes} format={bytes} />
+          ),
+          Running: (row) => <Usage used={loadOf(row)?.running ?? 0} limit={row.concurrency} format={count} />,
           Sessions: (row) => <Usage used={row.sessions} limit={row.connections} format={count} />,
           Datasets: (row) => <Usage used={row.datasets} limit={row.max_datasets} format={count} />,
           Epochs: (row) => <Usage used={row.epochs} limit={row.max_epochs} format={count} />,
           Data: (row) => bytes(row.bytes),
-          p50: (row) => percentile(queriesOf(row), 50),
-          p95: (row) => percentile(queriesOf(row), 95),
-          p99: (row) => percentile(queriesOf(row), 99),
+          p50: (row) => duration(usageOf(row)?.p50_ms),
+          p95: (row) => duration(usageOf(row)?.p95_ms),
+          p99: (row) => duration(usageOf(row)?.p99_ms),
         }} />
       </Card>
       {systemTables.has("workers") && <Workers />}
-      <Queries queries={queries} onChange={state.reload} />
     </Page>
   );
 }

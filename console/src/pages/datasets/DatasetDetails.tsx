@@ -6,6 +6,7 @@ import { query, select } from "../../lib/api";
 import { datasetName, relationSQL } from "../../lib/columns";
 import { bytes, count, duration, moment, sum } from "../../lib/format";
 import { openInEditor, useAction, useLoad, useSession } from "../../lib/hooks";
+import { listDifference } from "../../lib/sql";
 import { exploreLink } from "../explore/state";
 import { FileNotes, loadFileNotes } from "./FileNotes";
 import { Epoch, Timeline } from "./Timeline";
@@ -95,6 +96,12 @@ function Indexes({ dataset: { tenant, dataset } }: { dataset: Dataset }) {
 
 interface ColumnChange { version: number; finished_at: string; columns_before: string; columns_after: string }
 
+/** Only the columns that differ, since they may be the last of hundreds. */
+function ChangedColumns({ change, side }: { change: ColumnChange; side: 0 | 1 }) {
+  const changed = listDifference(change.columns_before, change.columns_after)[side];
+  return <code className="wrapped">{changed.join("\n") || "–"}</code>;
+}
+
 /** Nothing until a load has changed the dataset's columns. */
 function ColumnChanges({ dataset: { tenant, dataset } }: { dataset: Dataset }) {
   const sql = "SELECT * FROM leibrix.loads WHERE tenant = $1 AND dataset = $2 AND columns_after IS NOT NULL "
@@ -108,8 +115,8 @@ function ColumnChanges({ dataset: { tenant, dataset } }: { dataset: Dataset }) {
         columns={{
           Version: (row) => count(row.version),
           "Loaded (UTC)": (row) => moment(row.finished_at),
-          Before: (row) => <code title={row.columns_before}>{row.columns_before}</code>,
-          After: (row) => <code title={row.columns_after}>{row.columns_after}</code>,
+          Before: (row) => <ChangedColumns change={row} side={0} />,
+          After: (row) => <ChangedColumns change={row} side={1} />,
         }}
       />
     </Card>

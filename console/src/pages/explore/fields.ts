@@ -1,7 +1,7 @@
 // What a page can group, filter or measure: a column of its relation or of a related one, or a field inside a column.
 import { Column } from "../../lib/api";
 import { kindOf, RelationName } from "../../lib/columns";
-import { identifier, literal } from "../../lib/sql";
+import { identifier, listItems, literal } from "../../lib/sql";
 
 /** A to-one join from the page's relation, or from the join whose name is `parent`. */
 export interface Join {
@@ -57,9 +57,9 @@ export const labelOf = (name: string) =>
 
 const PREFIXED_COLUMNS_MIN = 3;
 
-/** The first word of all of a table's columns, such as `l_` in `l_tax`, or else nothing. */
+/** An abbreviation before all of a table's columns, such as `l_` in `l_tax`. A word is part of a name: `temp_min`. */
 export function sharedPrefix(columns: Column[]): string {
-  const prefixes = new Set(columns.map(({ name }) => /^[^_]+_(?=\p{L})/u.exec(name)?.[0] ?? ""));
+  const prefixes = new Set(columns.map(({ name }) => /^(?!is_|no_)\p{L}{1,2}_(?=\p{L})/iu.exec(name)?.[0] ?? ""));
   return prefixes.size === 1 && columns.length >= PREFIXED_COLUMNS_MIN ? [...prefixes][0] : "";
 }
 
@@ -102,14 +102,7 @@ const NESTING_MAX = 3;
 export function structFields(outer: Field): Field[] {
   const body = /^STRUCT\((.*)\)$/is.exec(outer.type)?.[1];
   if (body === undefined || (outer.path?.length ?? 0) >= NESTING_MAX) return [];
-  const members = [""];
-  let depth = 0;
-  for (const [token] of body.matchAll(/"[^"]*"|'[^']*'|./gs)) {
-    depth += Number(token === "(") - Number(token === ")");
-    if (token === "," && !depth) members.push("");
-    else members[members.length - 1] += token;
-  }
-  return members.flatMap((member) => {
+  return listItems(body).flatMap((member) => {
     const [, quoted, plain, type] = /^\s*(?:"((?:[^"]|"")*)"|(\S+)) (.*)$/s.exec(member) ?? [];
     if (!type) return [];
     const field = nestedField(outer, plain ?? quoted.replaceAll('""', '"'), type);

@@ -6,6 +6,7 @@ import { count, duration, sentence } from "../../lib/format";
 import { useLoad, useSession } from "../../lib/hooks";
 import { ExplainDialog } from "./ExplainDialog";
 import { Learned, Memory, REFRESH_MS } from "./Learned";
+import { Running } from "./Running";
 import {
   atAllWorkers,
   diagnose,
@@ -62,7 +63,8 @@ async function loadLists(systemTables: Set<string>): Promise<Statement[][]> {
     if (shape?.route === run.route) run.obstacle ??= shape.obstacle;
     if (!shape) continue;
     shape.query ??= run.query;
-    shape.scanned_rows = Math.max(shape.scanned_rows ?? 0, run.scanned_rows ?? 0);
+    if (run.scanned_rows == null || run.route === "cache") continue;
+    shape.scanned_rows = Math.max(shape.scanned_rows ?? 0, run.scanned_rows);
   }
   const failed = withUncounted([], runs.filter((run) => run.error));
   return [withUncounted(shapes, runs).filter(isQuery), runs.filter(isQuery).slice(0, RUNS_SHOWN_MAX), failed];
@@ -104,7 +106,6 @@ export function PerformancePage() {
   const pages = [...new Set(state.data?.flat().flatMap((row) => row.page ?? []))].sort();
   const rows = state.data?.[LISTS.indexOf(list)].filter((row) => !page || row.page === page) ?? [];
   const isCluster = systemTables.has("unreachable_workers");
-  const server = isCluster ? "each worker" : "the server";
   const actions = (
     <div className="row filters">
       {pages.length > 0 && <Select label="Published page" none="Any" options={pages} value={page} onChange={setPage} />}
@@ -112,11 +113,12 @@ export function PerformancePage() {
     </div>
   );
   const empty = list === LISTS[2] ? "No recent statement has failed." : "No query has run yet.";
-  const about = `Where ${server} has spent its time since it started. Open a statement to explain it as its own user.`;
+  const about = "Where the time of the last 30 days went. Open a statement to explain it as its own user.";
   return (
     <div className="performance">
       <Page title="Performance" about={about} state={state}>
         {isCluster && <UnreachableWorkers />}
+        <Running />
         <Card title="Statements" actions={actions}>
           <div className="statement-list">
             <Table rows={rows} empty={empty} numeric={["CPU", "Runs", "Mean", "Slowest"]} columns={{

@@ -1,7 +1,8 @@
 // Logged statements in an operator's words: who sent one, which tile it is, and what would make it faster.
 import { select } from "../../lib/api";
+import { count } from "../../lib/format";
 import { attempt } from "../../lib/hooks";
-import { cureOf } from "./obstacles";
+import { codeOf, cureOf } from "./obstacles";
 
 export interface Sender {
   tenant: string;
@@ -109,6 +110,9 @@ const WAIT_MS_MIN = 100;
 /** Plain columns take about a tenth of this. Below the least time, planning would count too much. */
 const COSTLY_ROWS = { msPerMillion: 250, msMin: 100 };
 const REUSING_ROUTES = ["cache", "rollup", "partials", "point"];
+/** CPU time of a run that nobody would notice. */
+const CHEAP_MS_MAX = 10;
+const CATALOG = /\b(FROM|JOIN)\s+\(*"?((pg_catalog|information_schema|leibrix)"?\.|pg_\w+)/i;
 
 /** The likeliest cause of its time. */
 export function diagnose(statement: Statement): { cause: string; cure?: string } {
@@ -121,11 +125,16 @@ export function diagnose(statement: Statement): { cause: string; cure?: string }
   // its own cause on a busy server too, since it is what the others wait for.
   const runMS = (cpu_ms ?? 0) / calls;
   if (cpu_ms !== null && runMS < COSTLY_ROWS.msMin && mean_elapsed_ms > WAIT_MS_MIN + 4 * runMS) {
-    const cure = "See under Tenants what else runs, and whether a quota is used up.";
+    const cure = "See under Usage what else ran, and under Tenants whether a quota is used up.";
     return { cause: "it mostly waited", cure: obstacle ? `${cure} Besides, ${obstacle}.` : cure };
   }
+  if (CATALOG.test(query ?? "")) return { cause: "it read the catalog, as tools do to list tables and columns" };
+  if (!obstacle && REUSING_ROUTES.includes(route)) return { cause: "its latest run reused earlier work" };
+  if (cpu_ms !== null && runMS < CHEAP_MS_MAX) return { cause: "each run is cheap", cure: "No cure is needed." };
+  if (obstacle && codeOf(obstacle) === "NO_AGGREGATE" && !/\b(WHERE|LIMIT)\b/i.test(query ?? "")) {
+    return { cause: "it returns all of its rows", cure: "Aggregate them in the query, or add a filter or a LIMIT." };
+  }
   if (obstacle) return { cause: obstacle, cure: cureOf(obstacle) };
-  if (REUSING_ROUTES.includes(route)) return { cause: "its latest run reused earlier work" };
   if (/percentile_|median\(|count\(DISTINCT/i.test(query ?? "")) {
     return {
       cause: "no rollup holds a percentile or a large distinct count, so each run reads its rows",
@@ -138,8 +147,8 @@ export function diagnose(statement: Statement): { cause: string; cure?: string }
       cure: "Look for a costly expression, join or window in it or in its view, and compute that at the source.",
     };
   }
-  return {
-    cause: "it scanned its rows",
-    cure: "Rollups and indexes are built when it repeats and is costly. Open it to see why none was used.",
-  };
+  if (scanned_rows === 0) return { cause: "it scanned no stored rows, so its time went into planning and computing" };
+  const cause = `it scanned ${scanned_rows ? count(scanned_rows) : "its"} rows`;
+  if (calls === 1) return { cause, cure: "Rollups and indexes are built only for a statement that repeats." };
+  return { cause, cure: "Open it to see why no rollup or index was used." };
 }
