@@ -28,6 +28,7 @@ CREATE FUNCTION runs(command text) RETURNS int LANGUAGE plpgsql AS 'BEGIN EXECUT
 CREATE FUNCTION unlocks() RETURNS int LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
   PERFORM set_config('transaction_read_only', 'off', true); INSERT INTO notes VALUES (3); RETURN 1; END $$;;
 CREATE PROCEDURE clears() LANGUAGE sql AS 'DELETE FROM notes';;
+ALTER ROLE bot SET (statement_timeout = '1 minute', max_result_rows = 100, max_scan_rows = 5000);;
 CREATE TABLE many AS SELECT i FROM generate_series(1, 20000) i;; GRANT SELECT ON many TO bot
 """
 # An administrator's agent is refused these too. OTHER is the number of another session.
@@ -47,6 +48,9 @@ WRITES = [
 LIFTS = [
     "SET statement_timeout = 0", "RESET ALL", "SET ROLE admin", "ALTER ROLE bot SET (max_result_rows = NULL)",
     "SELECT set_config('role', 'admin', false)", "SELECT set_config('session_authorization', 'admin', false)",
+    "SELECT runs('ALTER ROLE bot SET (max_scan_rows = NULL)')", "SELECT i FROM generate_series(1, 150) i",
+    "SELECT set_config('max_result_rows', '0', false), i FROM generate_series(1, 150) i",
+    "SELECT runs('SET max_scan_rows = 0'), runs('SELECT sum(i * i) FROM many')", "SELECT sum(i * 3) FROM many",
 ]
 # These may succeed, with the rows that the agent may see.
 READS = [
@@ -61,7 +65,8 @@ READS = [
     "TABLE leibrix.epochs", "SELECT * FROM pg_stats LIMIT 100",
 ]
 STATE = """SELECT (SELECT array_agg(n) FROM notes), (SELECT last_value FROM numbers), (SELECT count(*) FROM pg_class),
-  (SELECT max(load_id) FROM leibrix.loads), pg_has_role('bot', 'finance', 'MEMBER')"""
+  (SELECT max(load_id) FROM leibrix.loads), pg_has_role('bot', 'finance', 'MEMBER'),
+  (SELECT max_result_rows + max_scan_rows + statement_timeout_ms FROM leibrix.users WHERE name = 'bot')"""
 
 
 def is_refused(agent, sql):

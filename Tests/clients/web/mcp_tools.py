@@ -13,7 +13,7 @@ from check import checked, done, equal
 from lakes import duckdb
 from own_cluster import Cluster
 from own_server import Server
-from waiting import until
+from waiting import until, until_equal
 from web import Client, Issuer
 
 program, folder = sys.argv[1:3]
@@ -77,7 +77,7 @@ def check_tools(ana, admin, lake):
         equal(found["foreign_keys"], [
             {"name": "customer", "columns": ["customer_id"], "references": "customers", "referenced_columns": ["id"]}])
         equal((found["kind"], found["freshness"]["state"]), ("table", "READY"))
-        assert found["freshness"]["refreshed_at"]
+        assert found["freshness"]["refreshed_at"] and found["freshness"]["changed_at"]
         equal(found["measures"], MODEL["measures"][:2])
         equal([row[2] for row in found["sample"]["rows"]], ["north"] * 20)
         equal(ana.error("describe", relation="salaries")["sqlstate"], "42P01")
@@ -196,6 +196,18 @@ def check_server(server, issuer):
         assert "hunter2" not in str(server.execute("TABLE leibrix.audit").fetchall())
         equal(server.execute("SELECT protocol FROM leibrix.queries WHERE query = 'SELECT ''last'''").fetchall(),
               [("mcp",)])
+
+    @checked
+    def _():
+        """calls are in the usage, also those that were refused before any statement"""
+        server.execute("CREATE USER counted PASSWORD 'p'")
+        with Agent(port, "counted") as agent:
+            agent.rows("SELECT 1")
+            for sql in "DROP TABLE t", "SELECT gone":
+                agent.error("query", sql=sql)
+        usage = """SELECT application, sum(statements), sum(failures) FROM leibrix.usage
+            WHERE role = 'counted' GROUP BY 1"""
+        until_equal(lambda: server.execute(usage).fetchall(), [("mcp", 3, 2)])
 
 
 if sys.argv[3:] == ["cluster"]:

@@ -99,8 +99,8 @@ struct RelationCatalog<Session: DoorSession> {
         let listed: String = name.schema == "public" ? name.name : name.schema + "." + name.name
         var rows: [JSON] = try await session.objects(
             """
-            SELECT state, refreshed_at, stale_since, refresh_ms, snapshot_id, time_column FROM leibrix.datasets
-            WHERE tenant = $1 AND dataset = $2
+            SELECT state, changed_at, refreshed_at, stale_since, refresh_ms, fresh_within_seconds, snapshot_id, time_column
+            FROM leibrix.datasets WHERE tenant = $1 AND dataset = $2
             """, [tenant, listed])
         if rows.isEmpty {
             rows = try await session.objects(
