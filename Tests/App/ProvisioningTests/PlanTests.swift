@@ -33,6 +33,11 @@ import Testing
         #expect(steps.prefix(3) == ["BEGIN", "CREATE ROLE dbt", "CREATE SCHEMA s"])
     }
 
+    @Test func aGrantToTheOwnerIsNoChange() throws {
+        let owned = "CREATE ROLE dbt; CREATE SCHEMA s AUTHORIZATION dbt;"
+        #expect(try plan(from: owned, to: owned + "GRANT USAGE ON SCHEMA s TO dbt").changes.isEmpty)
+    }
+
     @Test func rightsWaitForTheLastTransaction() throws {
         let files = base + "GRANT SELECT ON d TO bi; CREATE MIRROR m FROM c.t; CREATE POLICY p ON m USING (true)"
         let steps = try plan(from: "", to: files).outline

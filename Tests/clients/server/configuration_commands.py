@@ -226,6 +226,13 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """a rollup is seen as soon as it is created"""
+        rollup = "CREATE ROLLUP sums ON sales.orders AS SELECT region, sum(id) FROM sales.orders GROUP BY 1"
+        cli.run("apply", FILES | {"default/rollup.sql": rollup})
+        has(cli.export()["default/datasets/sales.orders.sql"], rollup)
+
+    @checked
+    def _():
         """SHOW CREATE has the statements of the export, without secrets"""
         exported = "".join(cli.export().values())
         for what in (

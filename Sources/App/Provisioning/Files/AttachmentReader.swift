@@ -136,6 +136,8 @@ struct AttachmentReader {
     func finish(_ objects: inout Objects) {
         for object in Array(objects.values) {
             if object.owner == UserRecord.adminName { objects[object.key]?.owner = nil }
+            // An owner has every privilege, and the server stores no grant for one.
+            if let owner = object.owner { objects[object.key]?.grants = object.grants.filter { $0.grantee != owner } }
             guard let parent = object.parent else { continue }
             var relation: Definition = self.object(parent, among: objects)
             if object.kind == .policy, relation.kind == .dataset {

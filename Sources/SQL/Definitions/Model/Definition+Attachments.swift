@@ -48,7 +48,7 @@ extension Definition {
 
     private func grantChanges(after old: Definition) -> [String] {
         guard grants != old.grants || exceptions != old.exceptions else { return [] }
-        var revoked: Set<Grant> = old.grants.subtracting(grants)
+        var revoked: Set<Grant> = old.grants.subtracting(grants).filter { $0.grantee != owner }
         var granted: Set<Grant> = grants.subtracting(old.grants)
         revoked.formUnion(exceptions.subtracting(old.exceptions).map { Grant("SELECT", to: $0) })
         // An exception cannot be taken back, but a plain grant to PUBLIC has none.

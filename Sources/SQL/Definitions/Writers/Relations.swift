@@ -90,7 +90,7 @@ extension Definition {
         self.owner = owner
         if let comment { comments[""] = comment }
         grants = []
-        for grant in privileges {
+        for grant in privileges where grant.grantee != owner {
             for privilege in grant.privileges {
                 let word: String = privilege.rawValue.uppercased()
                 let columns: [String?] = grant.columns.names ?? [nil]

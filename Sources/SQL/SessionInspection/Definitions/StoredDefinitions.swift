@@ -41,7 +41,9 @@ struct StoredDefinitions: StatementWork {
     private var datasets: [Definition] {
         guard let engine = context.server.datasets as? any DatasetDefinitions else { return [] }
         let catalog: TableCatalog = context.tableCatalog
-        let specs: [DatasetSpec] = context.datasetDirectory.all.map(\.spec).filter { $0.isNamed && !$0.isShard }
+        let named: [DatasetSpec] = context.datasetDirectory.all.map(\.spec).filter { $0.isNamed && !$0.isShard }
+        // The directory is made again only with a publication, and a new rollup causes none.
+        let specs: [DatasetSpec] = named.compactMap { engine.definition(of: $0.name) }
         return engine.catalogNames.compactMap(engine.catalogWithSecrets).map { Definition($0) }
             + specs.flatMap { spec in Definition.all(of: spec) { PolicyText($0, on: spec.qualifiedName, catalog).shown }
             }
