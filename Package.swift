@@ -219,12 +219,10 @@ let rooms: [Room] = [
     Room(4, "Query/Recipes", uses: ["Base", "Platform", "Columnar", "Catalog", "ColumnStore", "QueryChecks"]),
     Room(4, "Query/QueryExecution", uses: [
         "Doorway", "Base", "Platform", "Columnar", "Caching", "SQLSyntax", "DuckDBKit", "Acceleration", "QueryChecks",
-        "PostgresInput", "QueryRouter", "Recipes", "Scheduling", "StoredSubqueries",
-        "FairShare", "Usage",
+        "Backoff", "FairShare", "QueryRouter", "Recipes", "Scheduling", "StoredSubqueries", "Usage",
     ]),
     Room(4, "SQL/SessionBasics", uses: [
-        "RefreshRules",
-        "Tracing", "Usage",
+        "Backoff", "RefreshRules", "Tracing", "Usage",
         "Acceleration", "Analyzer", "Base", "Caching", "Catalog", "Columnar", "ControlStore", "DatasetEngine",
         "Doorway", "DuckDBKit", "Platform", "PostgresInput", "QueryExecution", "QueryRouter", "SQLPlanning",
         "SQLSyntax", "StreamHost", "TableEngine", "ColumnBinding",

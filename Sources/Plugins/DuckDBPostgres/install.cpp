@@ -11,7 +11,6 @@
 #include "functions/types/points.hpp"
 #include "functions/types/tuple_ids.hpp"
 #include "passes/passes.hpp"
-#include "preparation.hpp"
 #include "rewrites/shapes.hpp"
 #include "Plugins/DuckDBScan/growth.hpp"
 #include "Plugins/DuckDBScan/replay.hpp"
@@ -103,37 +102,10 @@ static void AddAll(ClientContext &context, Functions &functions) {
 	AddCopyBarrier(functions);
 }
 
-unique_ptr<PreparationObserver> (*lbx::observe_preparation)(Connection &, const char *) = nullptr;
-
-namespace {
-
-struct ObservedBind final : ClientContextState {
-	static shared_ptr<ObservedBind> Of(ClientContext &context) {
-		return context.registered_state->GetOrCreate<ObservedBind>("lbx_observed_bind");
-	}
-
-	// Until the binder has ended.
-	PreparationObserver *observer = nullptr;
-};
-
-// Extensions run in the order in which they were registered, so this precedes the passes.
-void ShowBoundPlansToObservers(ClientContext &context) {
-	PlannerExtension planner;
-	planner.post_bind_function = [](PlannerExtensionInput &input, BoundStatement &statement) {
-		if (auto observer = std::exchange(ObservedBind::Of(input.context)->observer, nullptr)) {
-			observer->Bound(input.binder, statement);
-		}
-	};
-	PlannerExtension::Register(DBConfig::GetConfig(context), std::move(planner));
-}
-
-} // namespace
-
 char *lbx_dialect_install(duckdb_connection connection) {
 	auto error = InTransaction(connection, [&](ClientContext &context, Catalog &catalog) {
 		Functions functions;
 		AddAll(context, functions);
-		ShowBoundPlansToObservers(context);
 		RegisterPasses(context);
 		functions.Install(context, catalog);
 		StepByLocalTime(context);
@@ -213,44 +185,13 @@ CautiousReading CautiousReading::Of(const SQLStatement &statement) {
 	return {bool(flags & 1), bool(flags & 2), bool(flags & 4)};
 }
 
-unique_ptr<FunctionData> lbx::BindLateClock(ClientContext &context, ScalarFunction &function,
-                                            vector<unique_ptr<Expression>> &) {
-	if (auto observer = ObservedBind::Of(context)->observer; observer && observer->HasMovedPositions()) {
-		function.SetStability(FunctionStability::VOLATILE);
-	}
-	return nullptr;
-}
-
-void lbx::ObserveNextBind(ClientContext &context, PreparationObserver *observer) {
-	ObservedBind::Of(context)->observer = observer;
-}
-
-unique_ptr<PreparedStatement> lbx::PrepareTranslated(Connection &connection, unique_ptr<SQLStatement> statement,
-                                                     bool is_postgres, CautiousReading reading,
-                                                     PreparationObserver *observer) {
-	auto state = DialectState::Of(*connection.context);
-	auto bind = ObservedBind::Of(*connection.context);
-	state->loses_digits = false;
-	state->prepares_postgres = is_postgres;
-	state->prepared_reading = reading;
-	bind->observer = observer;
-	auto planned = connection.Prepare(std::move(statement));
-	bind->observer = nullptr;
-	state->prepares_postgres.reset();
-	state->prepared_reading.reset();
-	return planned;
-}
-
 // Plans a parsed statement. Whoever cannot read it in its dialect throws: it must not be read in another one instead.
 static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectState &state,
                                              unique_ptr<SQLStatement> statement, CautiousReading reading,
-                                             PreparationObserver *observer, bool hides_statistics = false) {
+                                             bool hides_statistics = false) {
 	bool is_postgres = false;
 	state.loses_digits = state.has_guarded = false;
 	state.connection->viewed = nullptr;
-	if (observer) {
-		observer->Parsed(*statement);
-	}
 	auto translate = [&]() {
 		is_postgres = Translate(*connection.context, *statement, state.dialect, state.order);
 		state.has_guarded = is_postgres && QueryOf(*statement) && reading.guards_branches &&
@@ -264,11 +205,13 @@ static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectStat
 	if (reading.widens) {
 		WidenDecimals(*QueryOf(*statement));
 	}
-	if (observer) {
-		observer->Translated(*statement, is_postgres, reading);
-	}
 	state.connection->hides_statistics = hides_statistics;
-	auto planned = PrepareTranslated(connection, std::move(statement), is_postgres, reading, observer);
+	state.loses_digits = false;
+	state.prepares_postgres = is_postgres;
+	state.prepared_reading = reading;
+	auto planned = connection.Prepare(std::move(statement));
+	state.prepares_postgres.reset();
+	state.prepared_reading.reset();
 	state.connection->hides_statistics = false;
 	if (planned->HasError()) {
 		return planned;
@@ -283,9 +226,6 @@ static unique_ptr<PreparedStatement> Planned(Connection &connection, DialectStat
 	if (state.connection->viewed) {
 		connection.context->RunFunctionInTransaction(
 			[&]() { planned->data->properties.RegisterDBRead(*state.connection->viewed, *connection.context); }, false);
-	}
-	if (observer) {
-		observer->Planned(*planned);
 	}
 	return planned;
 }
@@ -323,8 +263,8 @@ static duckdb_state HandOver(unique_ptr<PreparedStatement> planned, duckdb_prepa
 	return has_failed ? DuckDBError : DuckDBSuccess;
 }
 
-static duckdb_state PrepareText(duckdb_connection connection, const char *sql, lbx_replan_options replan,
-                                PreparationObserver *observer, duckdb_prepared_statement *statement) {
+duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_replan_options replan,
+                         duckdb_prepared_statement *statement) {
 	auto &own = *reinterpret_cast<Connection *>(connection);
 	auto state = DialectState::Of(*own.context);
 	vector<unique_ptr<SQLStatement>> statements;
@@ -344,22 +284,18 @@ static duckdb_state PrepareText(duckdb_connection connection, const char *sql, l
 	try {
 		CautiousReading reading{replan.widens, replan.guards, replan.guards};
 		auto parsed_again = [&] { return std::move(own.ExtractStatements(sql)[0]); };
-		planned = Planned(own, *state, std::move(statements[0]), reading, observer);
+		planned = Planned(own, *state, std::move(statements[0]), reading);
 		// A branch's condition may be one that no subquery can repeat, such as a window function.
 		if (planned->HasError() && state->has_guarded && !state->loses_digits) {
 			reading.guards_branches = false;
-			planned = Planned(own, *state, parsed_again(), reading, observer);
+			planned = Planned(own, *state, parsed_again(), reading);
 		}
 		if (state->loses_digits && !reading.widens) {
 			reading.widens = true;
-			planned = Planned(own, *state, parsed_again(), reading, observer);
-		}
-		if (planned->HasError() && observer && observer->HasMovedPositions() &&
-		    planned->GetErrorObject().Type() != ExceptionType::INTERRUPT) {
-			return PrepareText(connection, sql, replan, nullptr, statement);
+			planned = Planned(own, *state, parsed_again(), reading);
 		}
 		if (planned->HasError() && planned->GetErrorObject().Type() == ExceptionType::INTERNAL) {
-			planned = Planned(own, *state, parsed_again(), reading, nullptr, true);
+			planned = Planned(own, *state, parsed_again(), reading, true);
 		}
 	} catch (const InterruptException &error) {
 		planned = Refusal(error);
@@ -374,20 +310,4 @@ static duckdb_state PrepareText(duckdb_connection connection, const char *sql, l
 		planned = Refusal(error);
 	}
 	return HandOver(std::move(planned), statement);
-}
-
-duckdb_state lbx_prepare(duckdb_connection connection, const char *sql, lbx_replan_options replan,
-                         duckdb_prepared_statement *statement) {
-	auto &own = *reinterpret_cast<Connection *>(connection);
-	unique_ptr<PreparationObserver> observer;
-	try {
-		observer = observe_preparation && !replan.widens && !replan.guards ? observe_preparation(own, sql) : nullptr;
-		if (auto planned = observer ? observer->Reuse() : nullptr) {
-			return HandOver(std::move(planned), statement);
-		}
-	} catch (const std::exception &) {
-		// The ordinary way meets it again, if it is the statement's own.
-		observer = nullptr;
-	}
-	return PrepareText(connection, sql, replan, observer.get(), statement);
 }

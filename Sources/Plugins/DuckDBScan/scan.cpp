@@ -442,6 +442,10 @@ static vector<column_t> RowIdColumns(ClientContext &context, optional_ptr<Functi
 }
 
 static bool PushExpression(ClientContext &context, const LogicalGet &get, Expression &expression) {
+	// A slot is filled after a scan's filters were made.
+	if (expression.HasParameter()) {
+		return false;
+	}
 	// It is taken apart when the plan is optimised (dialect/keyed_plans.cpp).
 	if (expression.GetExpressionClass() == ExpressionClass::BOUND_BETWEEN && expression.Cast<BoundBetweenExpression>().input->return_type.IsNested()) {
 		return false;

@@ -17,7 +17,7 @@ struct ScanKeys {
 	};
 	// By column, numbered as in lbx_key_values.
 	std::map<uint32_t, Column> columns;
-	// The scan is in a generic plan: it has no filters, and may be of a dataset too.
+	// The scan is in a generic plan: its filters have no slots, and it may be of a dataset too.
 	bool is_generic = false;
 };
 

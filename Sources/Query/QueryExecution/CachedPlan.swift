@@ -32,29 +32,25 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     /// Why it was bound again for its last run; nil if it was not.
     private(set) var rebindCause: PlanMiss?
 
-    /// Its text among those of its shape, with the definitions that it was translated for.
-    private var shaped: (text: ShapedText, translatedFor: Dependencies)?
+    /// A plan that holds the transaction's time serves further runs at that time.
+    private var keepsMoment: Bool = false
     /// The transaction's time at its last bind, if it holds that and no other state.
     private(set) var boundMomentMicros: Int64?
     /// DuckDB has bound it again as it started. It keeps nothing of that, and so would do it for each further run.
     var wasBoundLate: Bool = false
 
     static func prepare(
-        _ sql: String, _ replan: ReplanOptions, as part: PlanPart, _ shaped: ShapedText?, on connection: Connection
+        _ sql: String, _ replan: ReplanOptions, as part: PlanPart, keepsMoment: Bool, on connection: Connection
     ) throws(LeibrixError) -> CachedPlan {
         var (names, facts): (ReferencedObjects, QueryFacts?) = (ReferencedObjects(), nil)
         let plan: CachedPlan = try connection.namesAsked(into: &names) { () throws(LeibrixError) in
             try connection.noteFacts(in: &facts) { () throws(LeibrixError) in
                 try connection.binding(part) { () throws(LeibrixError) in
-                    try connection.binding(shaped) { () throws(LeibrixError) in
-                        CachedPlan(try connection.prepare(sql, replan), part: part)
-                    }
+                    CachedPlan(try connection.prepare(sql, replan), part: part)
                 }
             }
         }
-        (plan.named, plan.facts) = (names, facts)
-        guard let shaped, let facts else { return plan }
-        plan.shaped = (shaped, facts.dependencies)
+        (plan.named, plan.facts, plan.keepsMoment) = (names, facts, keepsMoment && facts != nil)
         plan.noteMoment(of: connection)
         if plan.boundMomentMicros != nil { plan.query.keepMoment() }
         return plan
@@ -95,7 +91,6 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     package func keep(for patcher: Patcher) -> String? { query.keep(for: patcher) }
 
     var hasParameters: Bool { !numbers.isEmpty }
-    var hasKeptBinding: Bool { shaped?.text.wasCopied == true }
 
     /// It is planned for the values of its parameters, however little it reads.
     func needsValues() { isOpen = false }
@@ -113,7 +108,7 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     private func noteMoment(of connection: Connection) {
         boundMomentMicros = nil
         // The start of a statement moves on within a transaction.
-        guard shaped != nil, holdsState, facts?.volatility != .volatile, connection.momentMicros != 0,
+        guard keepsMoment, holdsState, facts?.volatility != .volatile, connection.momentMicros != 0,
             !connection.takeStatementStartRead()
         else { return }
         boundMomentMicros = connection.momentMicros
@@ -121,20 +116,14 @@ package final class CachedPlan: QueryPlan, SampleQuery {
 
     package var holdsValues: Bool { holdsState || !(isOpen || numbers.isEmpty) }
 
-    /// Returns why it cannot become a generic plan, or nil.
-    func makeGeneric(_ parameters: QueryParameters, _ policyValues: PolicyValues) throws(LeibrixError) -> String? {
-        _ = try set(parameters)
-        return query.makeGeneric(policyValues)
-    }
-
-    /// Sets the parameters of a generic plan, and returns whether it was made for such values.
-    func setGeneric(_ parameters: QueryParameters) throws(LeibrixError) -> Bool {
-        _ = try set(parameters)
-        return query.fitsGenericPlan
-    }
-
-    func executeGeneric(_ dependencies: Dependencies, _ policyValues: PolicyValues) throws(LeibrixError) -> QueryResult
+    /// For a `GenericPlan`. The parameters are set first, unless they are nil.
+    func withQuery<T>(_ parameters: QueryParameters?, _ body: (borrowing PreparedQuery) -> T) throws(LeibrixError) -> T
     {
+        if let parameters { _ = try set(parameters) }
+        return body(query)
+    }
+
+    func executeSmall(_ dependencies: Dependencies, _ policyValues: PolicyValues) throws(LeibrixError) -> QueryResult {
         try query.executeGeneric(dependencies, policyValues)
     }
 
@@ -156,10 +145,7 @@ package final class CachedPlan: QueryPlan, SampleQuery {
         let (known, holdsState) = (facts, holdsState)
         let isRouted = known?.readsDatasets == true || tableRows > 0 || part != .whole
         let isSame = boundValues.map { $0 == given } ?? numbers.isEmpty
-        // What is worth accelerating depends on a table's size, which no other change of the catalog need follow.
-        let plannedRows = known?.relations.reduce(0) { $1.isDataset ? $0 : max($0, $1.rows) } ?? 0
-        let hasGrown =
-            tableRows > 2 * plannedRows || tableRows >= QueryFacts.tableRowsMin && plannedRows < QueryFacts.tableRowsMin
+        let hasGrown: Bool = known?.hasOutgrown(tableRows: tableRows) ?? (tableRows > 0)
         let hasOldChoices: Bool = !choicesHold(on: connection)
         if hasOldChoices {
             query.expire()
@@ -177,11 +163,7 @@ package final class CachedPlan: QueryPlan, SampleQuery {
             guard let known, isRouted else { return false }
             // An open plan must not be replaced by one for these values.
             let kept = known.readsOnlyDatasets ? known.dependencies : nil
-            // Others must not get a binding of what was translated for other definitions.
-            let text: ShapedText? = isOpen || shaped?.translatedFor.keepDefinitions != true ? nil : shaped?.text
-            return try connection.binding(part) { () throws(LeibrixError) in
-                try connection.binding(text) { query.rebind(keeping: kept, mayReplace: !isOpen) }
-            }
+            return try connection.binding(part) { query.rebind(keeping: kept, mayReplace: !isOpen) }
         }
         if isBound, fresh == nil, !isOpen { checkReuse(for: given, on: connection) }
         if fresh == nil {
@@ -224,4 +206,12 @@ package final class CachedPlan: QueryPlan, SampleQuery {
     package func execute() throws(LeibrixError) -> QueryResult { try query.execute(streaming: true) }
 
     package func execute(asPartOf run: StageRun) throws(LeibrixError) { try run.execute(part: query) }
+}
+
+extension QueryFacts {
+    /// What is worth accelerating depends on a table's size, which no other change of the catalog need follow.
+    func hasOutgrown(tableRows: Int) -> Bool {
+        let planned: Int = relations.reduce(0) { $1.isDataset ? $0 : max($0, $1.rows) }
+        return tableRows > 2 * planned || tableRows >= Self.tableRowsMin && planned < Self.tableRowsMin
+    }
 }

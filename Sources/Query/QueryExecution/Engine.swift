@@ -21,6 +21,7 @@ package final class Engine: Sendable {
     package let planHits: Counter
     package let planMisses: Counter
     private let genericRuns: Counter
+    private let genericPlans: Counter
     package let replans: Counter
     package let background: BackgroundAccount
     package let ledger: MemoryLedger
@@ -87,6 +88,7 @@ package final class Engine: Sendable {
         planMisses = metrics.counter("leibrix_plan_cache_misses_total", "Statements that an executor had to plan.")
         genericRuns = metrics.counter(
             "leibrix_generic_plan_runs_total", "Statements that a generic plan has answered, without any planning.")
+        genericPlans = metrics.counter("leibrix_generic_plans_total", "Attempts to make a generic plan.")
         scheduled = ScheduledEngine(background, admission: admission, ledger: ledger, executors: executors)
         ledger.register(JoinCaches(monitor: background.monitor))
         if let subqueries { ledger.register(subqueries) }
@@ -127,17 +129,17 @@ package final class Engine: Sendable {
         var (request, policy) = (request, QueryRetries())
         request.observed = ObservedRun(request.routed, reruns, subqueries, learner)
         request.observed?.recipes = scheduled.recipes.withLock { $0 }
-        if learner != nil, request.profile.accelerates, request.routed?.shape?.plan.followsMismatch != true {
-            request.genericProfile = GenericProfile(request.profile, request.policySlots)
-        }
-        if let shape = request.routed?.shape, shape.plan != .accelerated {
-            request.profile.setMode(accelerates: false, isReference: shape.plan == .reference)
-        }
-        if let shape = request.routed?.shape, request.profile.accelerates,
+        if let shape = request.routed?.shape, shape.plan == .accelerated, request.profile.accelerates,
             isSlowerWithStoredSubqueries(shape.statement.shape.hashValue)
         {
             request.profile.skipStoredSubqueries()
             request.routed?.skipsStoredSubqueries = true
+        }
+        if request.profile.accelerates, request.routed?.shape?.plan.followsMismatch != true {
+            request.genericProfile = GenericProfile(request.profile, request.policySlots, choosesByCost: learner != nil)
+        }
+        if let shape = request.routed?.shape, shape.plan != .accelerated {
+            request.profile.setMode(accelerates: false, isReference: shape.plan == .reference)
         }
         while true {
             do throws(LeibrixError) {
@@ -252,14 +254,14 @@ package final class Engine: Sendable {
         executor.connection.setSession(request.session, replay: request.replay)
         executor.connection.revive()
         if !isDryRun, let profile = request.genericProfile,
-            let result = try runGenericPlan(request, profile, executor, control)
+            var result = try runGenericPlan(request, profile, executor, control)
         {
-            if isHeld { try request.requireDescribedColumns(of: executor.lastGenericPlan, result.columns) }
+            if isHeld { try request.requireDescribedColumns(of: executor.lastGenericPlan, result?.columns) }
             planHits.add()
             genericRuns.add()
             let check: PlanCheck? = try planCheck(executor.lastGenericPlan, isHit: true, request, executor)
             let stream: EngineStream = EngineStream(
-                result, isPlanHit: true, callsSession: false, on: executor, damageBefore: damageBefore,
+                result.take(), isPlanHit: true, callsSession: false, on: executor, damageBefore: damageBefore,
                 giveBack: giveBack)
             (stream.observed, stream.check, stream.hasGenericPlan) = (request.observed, check, true)
             return stream
@@ -288,10 +290,9 @@ package final class Engine: Sendable {
             try Self.check(expected, result?.columns ?? request.routed?.cached?.fields ?? expected)
         }
         if executor.connection.takeCalls() { plan.prepared.callsSession = true }
-        if !isDryRun, request.genericProfile != nil, plan.holdsValues || miss == .absent {
-            let ownNanos: Int = earlierNanos + CPUClock.threadNanos() - began
-            let nanos: Int = max(ownNanos, request.observed?.spentNanos(on: executor.connection) ?? 0)
-            executor.noteCustomRun(plan, isNew: miss == .absent, request, nanos: nanos)
+        if !isDryRun, request.genericProfile != nil, result != nil {
+            let nanos: Int = request.spentNanos(since: began + executor.genericNanos, on: executor.connection)
+            executor.noteCustomRun(plan, isRepeat: miss == nil, request, nanos: earlierNanos + nanos)
         }
         let check: PlanCheck? = try planCheck(plan, isHit: isHit, request, executor)
         let stream = EngineStream(
@@ -349,8 +350,14 @@ package final class Engine: Sendable {
         -> QueryResult?
     {
         let tableRows = request.routed?.inputs.tableRows ?? 0
-        let began = request.observed == nil ? 0 : CPUClock.threadNanos()
-        let facts = try plan.bind(request.parameters, tableRows: tableRows, on: executor.connection)
+        var began = request.observed == nil ? 0 : CPUClock.threadNanos()
+        var facts = try plan.bind(request.parameters, tableRows: tableRows, on: executor.connection)
+        if try executor.makeDueGenericPlan(beside: plan, facts, request) {
+            // Later statements gain from that time, so it is not this plan's cost.
+            began += executor.genericNanos
+            genericPlans.add()
+            facts = try plan.bind(request.parameters, tableRows: tableRows, on: executor.connection)
+        }
         defer { extendLifetime(facts) }
         var late: QueryFacts?
         guard let routed = request.routed else {

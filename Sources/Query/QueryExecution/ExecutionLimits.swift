@@ -10,8 +10,6 @@ package enum ExecutionLimits {
     package static let plansPerExecutorMax: Int = 384
     /// How often an unused template or generic plan is passed over when it would be evicted.
     static let planSpareRounds: UInt8 = 8
-    /// Shapes whose last plan is gone, before they are forgotten.
-    static let deadShapesMax: Int = 32
     /// About what a kept plan takes for each relation or aggregate, and for each byte of its text.
     static let planPartBytes: Int = 16 << 10
     static let planBytesPerTextByte: Int = 80
@@ -21,14 +19,10 @@ package enum ExecutionLimits {
     static let openPlanRowsMax = 50_000
     /// Such a plan compares each row with each parameter of an IN (…); of constants the engine makes a hash table.
     static let openPlanParametersMax = 64
-    /// After so many runs in a row whose values did not fit a generic plan, it is made for the new ones.
-    static let genericMisfitsMax: Int = 3
     /// The first runs of a generic plan leave its indexes to warm-ups.
     static let genericDeferredRunsMax: Int = 4
-    /// Without a larger relation a statement's literals get no slots.
-    static let genericRowsMin: Int = 20_000
-    /// The NULLs, booleans and decimals among a statement's parameters that choose its generic plan.
-    static let genericSwitchesMax: Int = 6
+    /// The generic plans of one statement: for NULLs, booleans, the digits of decimals, and values that a plan needs.
+    static let planVariantsMax: Int = 12
     /// Beside a longer run, a template saves too little planning to do without stored subqueries for it.
     static let templateRunNanosMax: Int = 15_000_000
     /// What an administrator has beyond the limits, to list sessions and to cancel.

@@ -17,6 +17,8 @@ package final class Executor: @unchecked Sendable {
     private var lastEntry: KeptPlans.Entry?
     /// Until the executor is settled.
     var lastGenericPlan: GenericPlan?
+    /// The CPU time of making a generic plan beside the running statement.
+    var genericNanos: Int = 0
 
     /// Its statement has broken an invariant, so what that has used must be dropped.
     var hasBrokenInvariant: Bool = false
@@ -157,8 +159,8 @@ package final class Executor: @unchecked Sendable {
 
     func prepare(_ key: KeptPlans.Key) throws(LeibrixError) -> (plan: CachedPlan, isKept: Bool) {
         _ = (connection.takePlanConstants(), connection.takeCalls())
-        let shaped: ShapedText? = admission == nil ? nil : kept.shaped(key)
-        let plan: CachedPlan = try CachedPlan.prepare(key.sql, key.replan, as: key.part, shaped, on: connection)
+        let keepsMoment: Bool = admission != nil && key.profile.accelerates && key.replan == ReplanOptions()
+        let plan = try CachedPlan.prepare(key.sql, key.replan, as: key.part, keepsMoment: keepsMoment, on: connection)
         plan.callsSession = connection.takeCalls()
         plan.constantBytes = connection.takePlanConstants()
         // Long texts are made by programs, with other constants each time; large constants that were computed would stay in the plan.
@@ -241,6 +243,6 @@ package final class Executor: @unchecked Sendable {
         if lastGenericPlan.take() != nil { connection.endGenericRun() }
         connection.releaseStoredRows()
         ran.removeAll(keepingCapacity: true)
-        lastEntry = nil
+        (lastEntry, genericNanos) = (nil, 0)
     }
 }

@@ -1,23 +1,11 @@
-// The finished plan of a small statement, with slots for its parameters, its literals, the clock and its policies'
-// values (ADR 0052). Whenever it gives no answer, the statement is planned for its values, which also reports its
-// errors.
+// A finished plan with slots for a statement's parameters, the clock and its policies' values (ADR 0052). Whenever it
+// gives no answer, the statement is planned for its values, which also reports its errors.
+internal import Backoff
 internal import Base
 internal import Columnar
 internal import DuckDBKit
-internal import Platform
-internal import QueryRouter
 
 final class GenericPlan: QueryPlan {
-    /// What an executor knows of a statement that is planned for each run.
-    final class Entry {
-        var trial: GenericTrial = GenericTrial()
-        var plan: GenericPlan?
-        /// Of a shape.
-        var slots: LiteralSlots?
-        /// Why its last attempt has given no plan, for EXPLAIN ROUTE.
-        var obstacle: String?
-    }
-
     /// Why a statement has no generic plan. Other users may read it, so it is never the engine's own message.
     struct Obstacle: Error {
         static let needsValues = Obstacle(reason: "it cannot be planned without its values")
@@ -26,94 +14,139 @@ final class GenericPlan: QueryPlan {
         let reason: String
     }
 
+    /// The first runs lose while they earn the indexes that they need.
+    private static let freeLosses: Int = 8
+    private static let pauses: Backoff<Int> = Backoff(8...1_024)
+
     let prepared: CachedPlan
+    /// It runs on one thread within an allowance of rows. Otherwise it has the fast paths of a plan for the values.
+    let isSmall: Bool
     var named: ReferencedObjects
     var planningNanos: Int = 0
-    /// The values of the slots that stand for literals, for the next run.
-    var literals: QueryParameters = [:]
+    /// For the next run.
     var policyValues = PolicyValues()
-    /// What the engine took its parameters for before it had their values.
-    let comparedTypes: [Int: DataType?]
-    private(set) var facts: QueryFacts?
-    private let dependencies: Dependencies
-    /// Runs in a row whose values had other types.
-    private var misfits: Int = 0
     private(set) var isOutdated: Bool = false
+    private let ownFacts: QueryFacts
     private var runs: Int = 0
+    private var losses: Int = 0
+    private var pausedRuns: Int = 0
 
-    /// A warm-up has a plan for the values, which may never build an index that this one needs.
-    var buildsIndexes: Bool { runs > ExecutionLimits.genericDeferredRunsMax }
-
+    var facts: QueryFacts? { ownFacts }
     var columns: [DataType.Field]? { prepared.columns }
     var parameterTypes: [Int: DataType?] { prepared.parameterTypes }
     var holdsValues: Bool { false }
+    /// A warm-up has a plan for the values, which may never build an index that a small plan needs.
+    var buildsIndexes: Bool { isSmall && runs > ExecutionLimits.genericDeferredRunsMax }
 
-    init(_ prepared: CachedPlan, _ parameters: QueryParameters, _ policyValues: PolicyValues, on connection: Connection)
-        throws(Obstacle)
-    {
-        comparedTypes = prepared.parameterTypes
+    /// `reference` are the facts of a run with a plan for the same values.
+    init(
+        _ prepared: CachedPlan, isSmall: Bool, _ parameters: QueryParameters, _ policyValues: PolicyValues,
+        reference: QueryFacts?, on connection: Connection
+    ) throws(Obstacle) {
         var (names, found): (ReferencedObjects, QueryFacts?) = (ReferencedObjects(), nil)
         var reason: String? = Obstacle.needsValues.reason
         try? connection.namesAsked(into: &names) { () throws(LeibrixError) in
             try connection.noteFacts(in: &found) { () throws(LeibrixError) in
-                reason = try prepared.makeGeneric(parameters, policyValues)
+                try prepared.withQuery(parameters) {
+                    reason = $0.makeGeneric(policyValues, reference: reference, isSmall: isSmall)
+                }
             }
         }
         let (calls, bytes): (Bool, Int) = (connection.takeCalls(), connection.takePlanConstants())
         if let reason { throw Obstacle(reason: reason) }
         guard let found, !calls, bytes <= ExecutionLimits.planConstantBytesMax,
+            InvariantWatch.holds(found.folded.isSubset(of: [.minute, .clock]), "a generic plan holds no state"),
             InvariantWatch.holds(
-                found.folded.isSubset(of: [.minute, .clock]) && found.aggregates.isEmpty && !found.readsStoredSubquery,
-                "a generic plan holds no state but the clock, and no rows of earlier statements")
+                !isSmall || found.aggregates.isEmpty && !found.hasTemplates && !found.readsStoredSubquery,
+                "a small plan reads no rows of earlier statements")
         else { throw .cannotBeKept }
         names.formUnion(prepared.named)
-        (self.prepared, named, facts, dependencies) = (prepared, names, found, found.dependencies)
+        (self.prepared, self.isSmall, named, ownFacts) = (prepared, isSmall, names, found)
     }
 
-    func bind(_ parameters: QueryParameters, tableRows: Int, on connection: Connection) throws(LeibrixError)
-        -> QueryFacts?
-    {
-        let fits: Bool = try prepared.setGeneric(literals.isEmpty ? parameters : parameters.merging(literals) { $1 })
-        misfits = fits ? 0 : misfits + 1
-        isOutdated = misfits >= ExecutionLimits.genericMisfitsMax
-        guard fits else { throw .stalePlan }
+    /// The plan's guards: the parameters have the types of its slots, and the values that it holds as constants.
+    func fits(_ parameters: QueryParameters) -> Bool {
+        (try? prepared.withQuery(parameters) { $0.fitsGenericPlan }) == true
+    }
+
+    /// False while it pauses, after runs that failed or took longer than plans for their values.
+    func takeTurn() -> Bool {
+        defer { pausedRuns = max(pausedRuns - 1, 0) }
+        return pausedRuns == 0
+    }
+
+    var isPaused: Bool { pausedRuns > 0 }
+
+    func noteRun(hasWon: Bool) {
+        losses = hasWon ? max(losses - 1, 0) : min(losses + 1, 2 * Self.freeLosses)
+        if !hasWon, losses > Self.freeLosses { pausedRuns = Self.pauses.wait(doublings: losses - Self.freeLosses - 1) }
+    }
+
+    /// After `fits`, which has set the parameters.
+    func bind(_: QueryParameters, tableRows: Int, on connection: Connection) throws(LeibrixError) -> QueryFacts? {
         runs += 1
-        return facts
+        isOutdated = ownFacts.hasOutgrown(tableRows: tableRows) || !connection.storedChoicesHold(of: ownFacts)
+        guard !isOutdated else { throw .stalePlan }
+        guard !isSmall else { return ownFacts }
+        let own: QueryFacts? = try prepared.withQuery(nil) {
+            $0.instantiateGeneric(ownFacts, policyValues, on: connection, isOutdated: &isOutdated)
+        }
+        guard let own else { throw .stalePlan }
+        connection.activate(own)
+        return own
     }
 
     func execute() throws(LeibrixError) -> QueryResult {
-        do throws(LeibrixError) { return try prepared.executeGeneric(dependencies, policyValues) } catch {
+        do throws(LeibrixError) {
+            return isSmall ? try prepared.executeSmall(ownFacts.dependencies, policyValues) : try prepared.execute()
+        } catch {
             isOutdated = error.isStalePlan
             throw error
         }
     }
 }
 
-extension Engine {
-    /// nil if the statement must be planned for its values.
-    func runGenericPlan(
-        _ request: EngineRequest, _ profile: GenericProfile, _ executor: Executor, _ control: StatementControl
-    ) throws(LeibrixError) -> QueryResult? {
-        guard let entry = try executor.dueGenericEntry(request.text.sql, profile, request.parameters),
-            let plan = entry.plan
-        else { return nil }
-        let began: Int = CPUClock.threadNanos()
-        var nanos: Int?
-        defer { entry.trial.ranGeneric(nanos: nanos) }
-        do throws(LeibrixError) {
-            guard let result = try run(plan, request, executor) else { throw LeibrixError.stalePlan }
-            try Self.check(request.expected ?? result.columns, result.columns)
-            executor.connection.liftGenericRowLimit()
-            (nanos, entry.obstacle) = (CPUClock.threadNanos() - began, nil)
-            return result
-        } catch {
-            guard error.code != .brokenInvariant else { throw error }
-            if plan.isOutdated { entry.plan = nil }
-            entry.obstacle = "its last runs have failed, or read too many rows"
-            executor.settle()
-            executor.connection.revive()
-            try control.check()
-            return nil
-        }
+/// The generic plans of one statement on one executor, and when a further one is worth making.
+final class PlanVariants {
+    /// Making a plan costs about as much as so many of its runs save. One that cannot be made counts for more.
+    private static let planCost: Int = 4
+    private static let failureCost: Int = 16
+    private static let freeDebt: Int = 16
+    private static let pauses: Backoff<Int> = Backoff(2...1_024)
+
+    /// The small ones come first.
+    private(set) var plans: [GenericPlan] = []
+    /// Why its last attempt has given no plan or no answer, for EXPLAIN ROUTE.
+    var obstacle: String?
+    /// The CPU time of a run with a plan for its values. It follows a fall at once and a rise slowly, since one run
+    /// may have built an index.
+    private var customNanos: Int = .max / 2
+    private var debt: Int = 0
+    private var pausedRuns: Int = 1
+
+    var wantsPlan: Bool { pausedRuns == 0 }
+
+    func dropOutdated() { plans.removeAll { $0.isOutdated || $0.facts?.dependencies.hold != true } }
+
+    func add(_ plan: GenericPlan?) {
+        debt = min(debt + (plan == nil ? Self.failureCost : Self.planCost), 4 * Self.freeDebt)
+        let doublings: Int = (debt - Self.freeDebt) / Self.planCost
+        pausedRuns = plan == nil || doublings > 0 ? Self.pauses.wait(doublings: doublings + 1) : 0
+        guard let plan else { return }
+        if plans.count == ExecutionLimits.planVariantsMax { plans.removeLast() }
+        plans.insert(plan, at: plan.isSmall ? 0 : plans.count(where: \.isSmall))
+        InvariantWatch.holds(plans.count <= ExecutionLimits.planVariantsMax, "a statement has few generic plans")
+    }
+
+    func noteCustomRun(nanos: Int) {
+        (customNanos, pausedRuns) = (min(nanos, customNanos + customNanos / 8), max(pausedRuns - 1, 0))
+    }
+
+    /// `nanos` is nil if it gave no answer.
+    func noteRun(of plan: GenericPlan, nanos: Int?) {
+        // The time of a plan for the values lacks what it does after its first rows.
+        plan.noteRun(hasWon: nanos.map { $0 - $0 / 4 <= customNanos } ?? false)
+        if nanos != nil { debt = max(debt - 1, 0) }
+        obstacle = nanos == nil ? "its last runs have failed, or read too many rows" : nil
     }
 }

@@ -1,12 +1,8 @@
-// All that one executor keeps of statements (ADR 0053). Plans and bindings point into their connection, so no
-// other executor can use them.
-//
-// An entry is found by its text, which needs no lexer. The plans of all texts of a shape own that shape's bindings
-// together, so those go with the last of them. At a holder of shards, the key of a part stands in for the text.
+// All that one executor keeps of statements (ADR 0052). Plans point into their connection, so no other executor can
+// use them. An entry is found by its text. At a holder of shards, the key of a part stands in for that.
 internal import Base
 internal import Caching
 internal import DuckDBKit
-internal import SQLSyntax
 
 struct KeptPlans {
     struct Key: Hashable {
@@ -41,8 +37,8 @@ struct KeptPlans {
     /// A template's entry is empty while only one statement has had it.
     final class Entry {
         var plan: (any QueryPlan)?
-        /// Of a statement that is planned for each run, or of a shape whose literals vary.
-        var generic: GenericPlan.Entry?
+        /// Of a statement that has come back.
+        var variants: PlanVariants?
         /// The text cannot serve as a template, for as long as those dependencies hold.
         var unsuitable: Unsuitable?
         /// Why its next statement needs, or has needed, a new `plan`. nil once one has run.
@@ -60,29 +56,17 @@ struct KeptPlans {
                 (plan, miss) = (nil, known.facts?.dependencies.keepDefinitions == true ? .otherRows : .redefined)
             }
             if plan?.prepared.wasBoundLate == true { (plan, miss) = (nil, .catalogChanged) }
-            if generic?.plan?.facts?.dependencies.hold != true { generic?.plan = nil }
+            variants?.dropOutdated()
             if unsuitable?.dependencies?.hold == false { unsuitable = nil }
         }
     }
 
     struct Unsuitable { let dependencies: Dependencies? }
 
-    /// With the settings in it, customers who each have a schema do not displace each other's bindings.
-    private struct ShapeKey: Hashable {
-        @Bytewise var text: String
-        let searchPath: String
-        let timeZone: String
-    }
-
-    private struct Shape { weak var bindings: KeptBindings? }
-
     private var entries: LRUCache<Key, Entry>
-    private var shapes: [ShapeKey: Shape] = [:]
     /// Until there is one, statements are spared the search.
     private(set) var hasTemplates: Bool = false
-    private(set) var hasGenerics: Bool = false
-    /// Whether the literals of some shape have varied.
-    var hasSlots: Bool = false
+    private(set) var hasVariants: Bool = false
 
     init(countMax: Int) { entries = LRUCache(countMax: countMax) }
 
@@ -104,39 +88,18 @@ struct KeptPlans {
         change(entry)
         let bytes: Int =
             512 + key.sql.utf8.count + 2 * key.profile.key.utf8.count + key.bytes(of: entry.plan?.prepared)
-            + key.bytes(of: entry.generic?.plan?.prepared)
+            + (entry.variants?.plans ?? []).reduce(0) { $0 + key.bytes(of: $1.prepared) }
         // Each new literal makes an entry, and those must not displace what serves all values.
-        let servesMany: Bool = key.part == .template || entry.generic != nil
+        let servesMany: Bool = key.part == .template || entry.variants != nil
         entries.insert(entry, for: key, cost: bytes, spareRounds: servesMany ? ExecutionLimits.planSpareRounds : 0)
         hasTemplates = hasTemplates || key.part == .template
-        hasGenerics = hasGenerics || entry.generic != nil
+        hasVariants = hasVariants || entry.variants != nil
         return entry
-    }
-
-    /// The text as one of its shape; nil if it is to be bound by itself.
-    mutating func shaped(_ key: Key) -> ShapedText? {
-        guard key.profile.accelerates, key.replan == ReplanOptions(),
-            key.sql.utf8.count <= ExecutionLimits.planTextBytesMax,
-            let text = try? SQLText(key.sql)
-        else { return nil }
-        let shape: TextShape = .bound(text)
-        let own: ShapeKey = ShapeKey(
-            text: shape.key, searchPath: key.profile.searchPath, timeZone: key.profile.timeZone)
-        let known: KeptBindings? = shapes[own]?.bindings
-        let bindings: KeptBindings = known ?? KeptBindings()
-        if known == nil {
-            if shapes.count > entries.count + ExecutionLimits.deadShapesMax {
-                shapes = shapes.filter { $0.value.bindings != nil }
-            }
-            shapes[own] = Shape(bindings: bindings)
-        }
-        let places: [ShapedText.Place] = shape.values.map { ($0.token.range, $0.role != .alone, $0.role == .nextItem) }
-        return ShapedText(key.sql, values: places, of: bindings)
     }
 
     mutating func removeAll() {
         entries.removeAll()
-        (shapes, hasTemplates, hasGenerics, hasSlots) = ([:], false, false, false)
+        (hasTemplates, hasVariants) = (false, false)
     }
 
     mutating func evict(toBytes bytesMax: Int) { entries.evict(toCost: bytesMax) }

@@ -9,7 +9,7 @@ internal import QueryChecks
 internal import SQLSyntax
 
 struct PlanCheck {
-    enum Hit: String { case plan, template, binding, generic }
+    enum Hit: String { case plan, template, generic }
 
     private let hit: Hit
     private let fingerprint: String
@@ -45,7 +45,7 @@ struct PlanCheck {
     private static func hit(_ plan: any QueryPlan, isHit: Bool) -> Hit? {
         if plan is GenericPlan { return .generic }
         if plan is SplitPlan { return .template }
-        return plan.prepared.hasKeptBinding ? .binding : isHit ? .plan : nil
+        return isHit ? .plan : nil
     }
 
     private static func freshAnswer(

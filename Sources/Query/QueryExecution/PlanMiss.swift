@@ -1,3 +1,5 @@
+internal import DuckDBKit
+
 /// Why a statement was not served by a kept plan, as EXPLAIN ROUTE says it.
 enum PlanMiss: String {
     case absent = "none is kept for this text under these settings"
@@ -13,8 +15,9 @@ enum PlanMiss: String {
     /// After the bind of a plan that was new for this reason, or was kept. nil if it needed no planning.
     static func explain(_ miss: PlanMiss?, of plan: any QueryPlan) -> String? {
         let split: SplitPlan? = plan as? SplitPlan
-        guard let cause = miss ?? plan.prepared.rebindCause ?? split?.filter.rebindCause else { return nil }
+        let unrouted: PlanMiss? = plan.holdsValues && plan.facts?.readsDatasets == false ? .otherValues : nil
+        guard let cause = miss ?? plan.prepared.rebindCause ?? split?.filter.rebindCause ?? unrouted else { return nil }
         if split != nil { return cause.rawValue + "; it is put together from a template and a filter" }
-        return cause.rawValue + (plan.prepared.hasKeptBinding ? "; the binding of its shape is reused" : "")
+        return cause.rawValue
     }
 }

@@ -57,8 +57,11 @@ struct GenericProfile: Sendable {
     let sessionProfile: ExecutionProfile
     let policyValues: PolicyValues
     let hasPolicySlots: Bool
+    /// Otherwise no time decides which plan runs, and there are no small plans, which take other routes.
+    let choosesByCost: Bool
 
-    init(_ session: ExecutionProfile, _ slots: PolicySlots?) {
+    init(_ session: ExecutionProfile, _ slots: PolicySlots?, choosesByCost: Bool) {
+        self.choosesByCost = choosesByCost
         let shared: ExecutionProfile? = slots?.applied(to: session)
         (profile, sessionProfile, hasPolicySlots) = (shared ?? session, session, shared != nil)
         policyValues = slots?.values ?? PolicyValues()

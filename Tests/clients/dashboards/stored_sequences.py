@@ -2,7 +2,7 @@
 
 A REPEATABLE READ block is kept open for each recent state. An answer that says it is stale must be that of one of them,
 and any other that of the present state. Customers ask under row policies: one through an administrator's views, and one
-with TRUSTED_SQL. The run must reach stored subqueries with each of them, and with a kept binding. The row with +hidden
+with TRUSTED_SQL. The run must reach stored subqueries with each of them, and with a generic plan. The row with +hidden
 asks as the customers alone, with users' defaults, until each has read a stored subquery.
 
 stored_sequences.py LEIBRIX FOLDER [STEPS] [SEED]
@@ -72,19 +72,18 @@ def report(subject, name=None):
     source = subject.replace(" ", "_") if is_view else f"({SUBQUERIES[subject]})"
     # Half of the texts are new, so neither a cached result nor a whole plan serves them.
     limit = dice.choice([99, next(new_limits)])
-    return f"SELECT owner, {totals} FROM {source} r WHERE k BETWEEN {dice.randrange(12)} AND {limit} GROUP BY 1", limit
+    return f"SELECT owner, {totals} FROM {source} r WHERE k BETWEEN {dice.randrange(12)} AND {limit} GROUP BY 1"
 
 
 def judge(name, subject):
     """Returns whether a stored subquery or a cached result has answered."""
-    session, (sql, limit) = sessions[name], report(subject, name)
-    binds = visits.binds(server, session)
+    session, sql = sessions[name], report(subject, name)
     found = visits.answer(session, sql)
-    is_kept = limit != 99 and visits.binds(server) == binds
     last = "SELECT route, fast_paths, staleness_ms FROM leibrix.queries WHERE session = pg_backend_pid() AND query = %s"
     route, paths, staleness = session.execute(last + " ORDER BY query_id DESC LIMIT 1", [sql]).fetchone()
     source = "cached" if route == "cache" else "stored" if "stored subquery" in (paths or "") else "computed"
     counts[source if staleness is None else f"{source} and stale"] += 1
+    is_kept = "generic plan" in (paths or "")
     counts[f"{source} and kept"] += is_kept
     if source == "stored" and name in CUSTOMERS:
         counts[f"stored for {name}"] += 1
@@ -154,7 +153,7 @@ def in_block(subject):
 def cancel(subject):
     session = sessions[dice.choice(["exact", "patient"])]
     session.execute(f"SET statement_timeout = {dice.randrange(1, 12)}")
-    for sql in report(subject)[0], "RESET statement_timeout":
+    for sql in report(subject), "RESET statement_timeout":
         while sql:
             try:
                 session.execute(sql)

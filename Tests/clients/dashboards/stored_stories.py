@@ -76,14 +76,15 @@ with Server(program, f"{folder}/server", "--plan-by-cost=false") as server:
 
     @checked
     def kept():
-        """a statement with a kept binding finds the stored rows that a bound one finds"""
-        for hour in range(4):
-            sql = f"SELECT sum(amount * rate) FROM report WHERE ts >= '{visits.FIRST_DAY} 0{hour}:00'"
-            binds = visits.binds(server, admin)
+        """a statement with a generic plan finds the stored rows that any other finds"""
+        for minute in range(60):
+            sql = f"SELECT sum(amount * rate) FROM report WHERE ts >= '{visits.FIRST_DAY} 01:{minute:02}:00'"
             admin.execute(sql)
-            is_kept = visits.binds(server) == binds
-            assert "stored subquery" in last_query(admin, sql, "fast_paths")[0], sql
-        assert is_kept
+            (paths,) = last_query(admin, sql, "fast_paths")
+            assert "stored subquery" in paths, sql
+            if "generic plan" in paths:
+                return
+        raise AssertionError("it got no generic plan")
 
     @checked
     def access():

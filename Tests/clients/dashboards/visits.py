@@ -125,9 +125,7 @@ def metric(session, name):
     return value(session, f"SELECT sum(value) FROM leibrix.metrics WHERE name = 'leibrix_{name}'")
 
 
-def binds(server, session=None):
-    """Over HTTP, since a query for it would be bound too. So are the SETs that bring an executor to `session`."""
-    if session:
-        session.execute("SELECT random() FROM range(1)")
+def counter(server, name):
+    """Over HTTP, since a query for it would be planned too."""
     with urllib.request.urlopen(f"http://127.0.0.1:{server.http_port}/metrics") as page:
-        return int(re.search(r"^leibrix_binds_total (\d+)", page.read().decode(), re.M)[1])
+        return int(re.search(rf"^leibrix_{name}_total (\d+)", page.read().decode(), re.M)[1])

@@ -12,7 +12,6 @@
 #include "lbx_generic.h"
 #include "lbx_indexes.h"
 #include "lbx_invariant.h"
-#include "lbx_kept.h"
 #include "lbx_lakes.h"
 #include "lbx_ledger.h"
 #include "lbx_patches.h"

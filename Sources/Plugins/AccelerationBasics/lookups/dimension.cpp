@@ -63,7 +63,7 @@ bool Dimension::Seal(const shared_ptr<Snapshot> &snapshot, const ExpressionSetti
 		auto signature = Signature(*expression, settings);
 		is_complete &= !signature.empty();
 		definition += signature;
-		has_nested_table |= LooksUpTable(*expression);
+		has_nested_table |= LooksUpTable(*expression) || expression->HasParameter();
 	});
 	version = is_complete ? PlacesOf(*snapshot) : "";
 	if (shares_index) {

@@ -57,7 +57,7 @@ struct Dimension {
 	// Throws "lbx:replan" once they have retired.
 	shared_ptr<Snapshot> Rows() const;
 	bool HasValidity() const { return from.value != nullptr; }
-	// Whether it, or a dimension that it looks up, is a table.
+	// Whether each statement has its own: it, or a dimension that it looks up, is a table or has slots.
 	bool ReadsTable() const;
 	void EachExpression(const std::function<void(Bound &)> &visit);
 	// The keys, and then the ends of the validity range.

@@ -1,5 +1,6 @@
 #include "lookups.hpp"
 #include "../changes/row_sets.hpp"
+#include "../plan/slot_values.hpp"
 #include "join_index.hpp"
 #include "calendar_steps.hpp"
 #include "row_evaluator.hpp"
@@ -330,6 +331,9 @@ shared_ptr<const Dimension> LookupRebinder::Rebound(const Dimension &planned) {
 }
 
 bool LookupRebinder::Rebind(Bound &expression) {
+	if (SlotOf(*expression)) {
+		return FillSlots(expression), true;
+	}
 	bool fits = true;
 	ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { fits &= Rebind(child); });
 	if (IsOfCalendar(*expression)) {

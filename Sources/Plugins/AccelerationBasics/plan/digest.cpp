@@ -1,5 +1,6 @@
 #include "digest.hpp"
 #include "fixed_errors.hpp"
+#include "slot_values.hpp"
 #include "Plugins/DuckDBScan/char_type.hpp"
 
 #include "duckdb/common/serializer/binary_serializer.hpp"
@@ -133,7 +134,16 @@ struct SignatureFormat {
 		return function.original_arguments.empty() && function.GetStability() == FunctionStability::CONSISTENT;
 	}
 	bool Cast(const BoundCastExpression &) { return uses_dialect = true; }
-	bool OverRows(const Expression &) { return false; }
+	// A slot has a value only while templates are made, and while they run. The name keeps equal values apart.
+	bool OverRows(const Expression &expression) {
+		auto slot = SlotOf(expression);
+		if (!slot || slot->parameter_data->GetValue().IsNull()) {
+			return false;
+		}
+		Word(slot->identifier);
+		Constant(slot->parameter_data->GetValue());
+		return true;
+	}
 };
 
 // For expressions before the dialect's passes, whose columns are those of a plan.

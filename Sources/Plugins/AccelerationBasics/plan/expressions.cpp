@@ -144,10 +144,19 @@ bool IsPortable(const Expression &expression) {
 	return is_portable;
 }
 
+// A list that stands for any length is padded with its last item.
+static void DropPadding(vector<Bound> &operands) {
+	while (operands.size() > 2 && ConstantOf(*operands.back()) && operands.back()->Equals(*operands.end()[-2])) {
+		operands.pop_back();
+	}
+}
+
 void Normalize(vector<Bound> &conditions) {
 	LogicalFilter::SplitPredicates(conditions);
 	for (idx_t i = 0; i < conditions.size(); i++) {
-		if (conditions[i]->GetExpressionClass() == ExpressionClass::BOUND_BETWEEN) {
+		if (conditions[i]->GetExpressionType() == ExpressionType::COMPARE_IN) {
+			DropPadding(conditions[i]->Cast<BoundOperatorExpression>().children);
+		} else if (conditions[i]->GetExpressionClass() == ExpressionClass::BOUND_BETWEEN) {
 			auto &between = conditions[i]->Cast<BoundBetweenExpression>();
 			conditions.push_back(make_uniq<BoundComparisonExpression>(between.UpperComparisonType(),
 			                                                          between.input->Copy(), std::move(between.upper)));

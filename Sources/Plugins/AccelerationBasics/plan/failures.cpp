@@ -1,4 +1,5 @@
 #include "failures.hpp"
+#include "slot_values.hpp"
 #include "Plugins/DuckDBPostgres/functions/numeric/summands.hpp"
 #include "Plugins/DuckDBPostgres/functions/types/long_lists.hpp"
 
@@ -88,7 +89,7 @@ bool ComparesColumns(const Expression &expression) {
 	bool compares =
 		(comparing.count(expression.GetExpressionClass()) || LongListOf(expression)) && !IsUntrusted(expression);
 	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &child) {
-		compares = compares && (child.IsFoldable() || ComparesColumns(child));
+		compares = compares && (child.IsFoldable() || SlotOf(child) || ComparesColumns(child));
 	});
 	return compares;
 }

@@ -1,6 +1,5 @@
 // What a bound plan reads beside its relations. Views and macros are expanded by now, so nothing hides behind a name.
 #include "Plugins/DuckDBScan/dependencies.hpp"
-#include "Plugins/DuckDBPostgres/preparation.hpp"
 #include "fixed_errors.hpp"
 
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
@@ -108,7 +107,6 @@ uint64_t ClockReadsOfThread() {
 
 // DuckDB declares the first three consistent, so a prepared plan would keep their first value for ever.
 void MarkClockFunctions(ClientContext &context) {
-	const unordered_set<string> late{"now", "get_current_timestamp", "transaction_timestamp", "current_date", "today"};
 	for (auto schema : {DEFAULT_SCHEMA, "pg_catalog"}) {
 		for (string name :
 		     {"current_localtimestamp", "current_localtime", "age", "now", "get_current_timestamp",
@@ -121,9 +119,6 @@ void MarkClockFunctions(ClientContext &context) {
 			for (auto &function : entry->Cast<ScalarFunctionCatalogEntry>().functions.functions) {
 				if (function.arguments.size() < 2) {
 					function.SetStability(FunctionStability::CONSISTENT_WITHIN_QUERY);
-					if (late.count(name) && !function.HasBindCallback()) {
-						function.SetBindCallback(BindLateClock);
-					}
 					function.function = [run = function.function](DataChunk &input, ExpressionState &state,
 					                                              Vector &result) {
 						clock_reads++;

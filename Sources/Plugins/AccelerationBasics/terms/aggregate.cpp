@@ -143,7 +143,9 @@ idx_t EpochAggregate::AddStatistic(const Statistic &statistic, Bound expression,
 
 bool EpochAggregate::AddRebound(const Term &term, LookupRebinder &rebinder) {
 	auto &copy = terms.emplace_back(term.Copy());
-	auto changes = [](const Bound &own) { return own && (LooksUpTable(*own) || ReadsDerived(*own)); };
+	auto changes = [](const Bound &own) {
+		return own && (LooksUpTable(*own) || ReadsDerived(*own) || own->HasParameter());
+	};
 	if (!changes(copy.expression) && !changes(copy.second)) {
 		return true;
 	}
@@ -264,6 +266,7 @@ bool IsInStatistics(const EpochAggregate &aggregate, const Snapshot &rows, idx_t
 }
 
 void EpochAggregate::Finish() {
+	EachExpression([&](const Expression &expression) { has_slots |= expression.HasParameter(); });
 	for (idx_t i = 0; i < terms.size(); i++) {
 		if (terms[i].role == LBX_KEY) {
 			outputs.insert(outputs.begin() + key_count++, i);

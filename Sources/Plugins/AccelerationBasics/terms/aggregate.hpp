@@ -116,7 +116,7 @@ struct EpochAggregate {
 	// Equal for aggregates with equal results over the same rows.
 	string Key() const;
 	// A template never runs itself: each execution has an instance (templates.cpp).
-	bool IsTemplate() const { return !origin && (lacks_filter || table_facts || !table_lookups.empty()); }
+	bool IsTemplate() const { return !origin && (lacks_filter || has_slots || table_facts || !table_lookups.empty()); }
 	// Whether it gets its instance when it starts, and then reads all rows itself: no partial or rollup can serve it.
 	bool RunsWhole() const { return !derived.empty() || ordering; }
 	// Of its terms, conditions and ordering.
@@ -159,6 +159,8 @@ struct EpochAggregate {
 	// Of a template, the conditions that its filters and range come from. With `lacks_filter` a statement's are added.
 	vector<Bound> conditions;
 	bool lacks_filter = false;
+	// Its conditions or terms have slots of a generic plan. Finish sets it.
+	bool has_slots = false;
 	// See JoinTree::TableLookups.
 	vector<Bound> table_lookups;
 	// The derived relations that it needs, and the one among them whose rows it aggregates.
@@ -197,6 +199,11 @@ bool IsInStatistics(const EpochAggregate &aggregate, const Snapshot &rows, idx_t
 
 // templates.cpp. The aggregate as the running statement has it, or needs it now. Throws "lbx:replan".
 shared_ptr<EpochAggregate> InstanceOf(ClientContext &context, const shared_ptr<EpochAggregate> &aggregate);
+// The facts of one run, inside a transaction. Null if an instance cannot be made.
+unique_ptr<QueryFacts> InstantiateAll(ClientContext &context, const QueryFacts &statement, const QueryFacts *filter,
+                                      bool is_description);
+// Copies with the slots' present values, in the form that a plan for those values has them.
+vector<Bound> FilledConditions(ClientContext &context, const vector<Bound> &conditions);
 // Stands for the WHERE clause in the text of a template.
 constexpr const char *FILTER_MARKER = "lbx_statement_filter";
 duckdb::ScalarFunction FilterMarkerFunction();

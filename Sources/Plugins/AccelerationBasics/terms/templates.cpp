@@ -4,9 +4,12 @@
 // - over a table, with the row groups that its snapshot sees;
 // - with lookups in tables, bound to the rows that its snapshot sees;
 // - over derived relations, or with lookups in them, once their rows are there (derived/derived.hpp);
+// - in a generic plan, with the values of its slots;
 // - for statements that differ in their WHERE clauses, with the conditions of each (lbx_plan_part in lbx_facts.h).
 //
 // An instance is what matching the whole statement would have given, so both share partials, rollups and results.
+#include "../plan/slot_values.hpp"
+#include "Plugins/DuckDBPostgres/passes/passes.hpp"
 #include "Plugins/DuckDBScan/drafts.hpp"
 #include "ordering.hpp"
 #include "splitter.hpp"
@@ -53,6 +56,10 @@ shared_ptr<EpochAggregate> Instantiate(ClientContext &context, const shared_ptr<
 				return nullptr;
 			}
 		}
+	}
+	if (origin->has_slots) {
+		SimplifyConditions(context, conditions);
+		Normalize(conditions);
 	}
 	if (origin->time_column.IsValid()) {
 		grouped.push_back(splitter.Column(origin->time_column.GetIndex()));
@@ -120,6 +127,8 @@ bool FitTogether(const QueryFacts &statement, const QueryFacts &filter) {
 	return a.relation == b.relation && a.settings_text == b.settings_text;
 }
 
+} // namespace
+
 unique_ptr<QueryFacts> InstantiateAll(ClientContext &context, const QueryFacts &statement, const QueryFacts *filter,
                                       bool is_description) {
 	if (filter && !FitTogether(statement, *filter)) {
@@ -146,7 +155,19 @@ unique_ptr<QueryFacts> InstantiateAll(ClientContext &context, const QueryFacts &
 	return facts;
 }
 
-} // namespace
+vector<Bound> FilledConditions(ClientContext &context, const vector<Bound> &conditions) {
+	vector<Bound> filled;
+	bool has_slots = false;
+	for (auto &condition : conditions) {
+		has_slots |= condition->HasParameter();
+		FillSlots(filled.emplace_back(condition->Copy()));
+	}
+	if (has_slots) {
+		SimplifyConditions(context, filled);
+		Normalize(filled);
+	}
+	return filled;
+}
 
 shared_ptr<EpochAggregate> InstanceOf(ClientContext &context, const shared_ptr<EpochAggregate> &aggregate) {
 	if (!aggregate->IsTemplate() && !aggregate->RunsWhole()) {

@@ -3,6 +3,7 @@
 #include "Plugins/DuckDBPostgres/passes/row_policies.hpp"
 #include "calendars.hpp"
 #include "../joins/scan_obstacles.hpp"
+#include "../slots/slots.hpp"
 #include "plain_partials.hpp"
 #include "Plugins/AccelerationBasics/plan/term_paths.hpp"
 #include "Plugins/AccelerationBasics/terms/splitter.hpp"
@@ -197,11 +198,12 @@ private:
 
 	void AddFilters() {
 		aggregate->table_lookups = tree.TableLookups();
-		bool has_instances = aggregate->IsTemplate() || derived || calendar || tree.HasDerived();
+		bool has_instances =
+			aggregate->IsTemplate() || derived || calendar || tree.HasDerived() || Slots::BeingPlanned();
 		for (idx_t i = 0; has_instances && i < filters.expressions.size(); i++) {
 			aggregate->conditions.push_back(filters.expressions[i]->Copy());
 		}
-		splitter.AddFilters(std::move(filters.expressions), copies.expressions);
+		splitter.AddFilters(FilledConditions(context, filters.expressions), copies.expressions);
 	}
 
 	// Whether partials of epochs would hardly be smaller than their rows. The kernels then finish the groups
@@ -241,7 +243,17 @@ private:
 		if (IsRemote() && std::any_of(aggregate->terms.begin(), aggregate->terms.end(), stays)) {
 			return Obstacle::NOT_AT_HOLDERS;
 		}
+		// Whether a restricted user's term may be shared depends on its constants. A branch has no instances.
+		auto has_slot = [](const Term &term) {
+			return term.expression->HasParameter() || (term.second && term.second->HasParameter());
+		};
+		if (aggregate->is_untrusted && std::any_of(aggregate->terms.begin(), aggregate->terms.end(), has_slot)) {
+			return Obstacle::NO_SIGNATURE;
+		}
 		aggregate->Finish();
+		if (aggregate->is_computed_elsewhere && aggregate->has_slots) {
+			return Obstacle::NO_SIGNATURE;
+		}
 		if (aggregate->is_computed_elsewhere && aggregate->key_count == 0 && (!IsTotal() || splitter.reads_groups)) {
 			return Obstacle::EMPTY_BRANCH;
 		}

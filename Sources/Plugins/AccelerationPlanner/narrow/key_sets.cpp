@@ -296,7 +296,7 @@ private:
 			bool is_joined = has_join_keys && restriction[0].IsEquality();
 			flow.has_join_keys |= is_joined;
 			flow.has_periods |= is_joined && restriction[0].margin_days > 0;
-			// DuckDB has pushed the others, unless the plan is generic.
+			// DuckDB has pushed the others, unless they have slots.
 			if (is_last && (has_join_keys || restriction.size() > 1 || restriction[0].margin_days > 0 ||
 			                IsGeneric(*ScanOf(get)))) {
 				Attach(*ScanOf(get), restriction, std::move(*condition));

@@ -19,6 +19,7 @@
 //   … WHERE channel IN ('web', 'shop')
 #include "Plugins/AccelerationBasics/plan/properties.hpp"
 #include "Plugins/AccelerationBasics/terms/kernel_plan.hpp"
+#include "../slots/slots.hpp"
 #include "rules.hpp"
 
 namespace lbx {
@@ -192,19 +193,56 @@ void ReplaceInReaders(const Readers &readers, const std::function<Bound(const Bo
 	}
 }
 
+// In a generic plan: the columns of a row that is computed from slots and constants. Empty for anything else.
+vector<Bound> RowOfSlots(LogicalOperator &op) {
+	if (!Slots::BeingPlanned() || (op.type != LogicalOperatorType::LOGICAL_PROJECTION && !IsTotal(op))) {
+		return {};
+	}
+	auto &child = *op.children[0];
+	auto input = RowOfSlots(child);
+	vector<Bound> row;
+	for (auto &expression : op.expressions) {
+		auto call = IsTotal(op) ? &expression->Cast<BoundAggregateExpression>() : nullptr;
+		if (call && call->function.name == "count_star" && !call->filter) {
+			row.push_back(make_uniq<BoundConstantExpression>(Value::BIGINT(1)));
+			continue;
+		} else if (call && (call->function.name != "first" || call->filter)) {
+			return {};
+		}
+		auto &value = row.emplace_back((call ? call->children[0] : expression)->Copy());
+		ReplaceColumns(value, [&](auto &column) {
+			auto bindings = child.GetColumnBindings();
+			idx_t index = std::find(bindings.begin(), bindings.end(), column.binding) - bindings.begin();
+			return index < input.size() ? input[index]->Copy() : nullptr;
+		});
+		if (value->return_type != expression->return_type ||
+		    !(value->IsFoldable() || Slots::IsComputedFromSlots(*value))) {
+			return {};
+		}
+	}
+	return !input.empty() || child.type == LogicalOperatorType::LOGICAL_DUMMY_SCAN ? std::move(row) : vector<Bound>();
+}
+
 bool FoldOneRow(RuleContext &context, LogicalPlan &plan, idx_t side, const Readers &readers) {
 	auto &input = *plan->children[side];
 	auto condition = plan->type == LogicalOperatorType::LOGICAL_ANY_JOIN
 	                     ? ConstantOf(*plan->Cast<LogicalAnyJoin>().condition)
 	                     : nullptr;
 	bool is_inner = IsInnerJoin(*plan) || (condition && !condition->IsNull() && BooleanValue::Get(*condition));
-	auto row = is_inner && !StateDependenciesOf(input) ? RowOf(context.context, input) : KnownRow();
-	if (row.empty()) {
+	if (!is_inner || StateDependenciesOf(input)) {
 		return false;
 	}
+	vector<Bound> row;
+	for (auto &[binding, value] : RowOf(context.context, input)) {
+		row.push_back(make_uniq<BoundConstantExpression>(value));
+	}
+	if (row.empty() && (row = RowOfSlots(input)).empty()) {
+		return false;
+	}
+	auto bindings = input.GetColumnBindings();
 	ReplaceInReaders(readers, [&](auto &column) -> Bound {
-		auto value = KnownValue(row, column.binding);
-		return value ? make_uniq<BoundConstantExpression>(*value) : nullptr;
+		idx_t index = std::find(bindings.begin(), bindings.end(), column.binding) - bindings.begin();
+		return index < row.size() ? row[index]->Copy() : nullptr;
 	});
 	plan = WithoutSide(*plan, side);
 	return true;
@@ -263,9 +301,52 @@ Bound IsAmong(const ValuesKey &key) {
 	return std::move(list);
 }
 
+// Each row costs a comparison wherever a column is read.
+constexpr idx_t ROWS_MAX = 32;
+
+// In a generic plan, `x = ANY (slot)` becomes an IN with a slot for each element. A shorter list repeats its last one.
+bool FoldListSlot(LogicalPlan &plan, const Readers &readers) {
+	auto &join = plan->Cast<LogicalComparisonJoin>();
+	if (join.conditions.size() != 1 || join.predicate ||
+	    join.conditions[0].comparison != ExpressionType::COMPARE_EQUAL) {
+		return false;
+	}
+	auto &column = *join.conditions[0].left;
+	auto key = join.conditions[0].right->Copy();
+	auto source = join.children[1].get();
+	for (; source->type == LogicalOperatorType::LOGICAL_PROJECTION; source = source->children[0].get()) {
+		ReplaceColumns(key, [&](auto &own) { return source->expressions[own.binding.column_index]->Copy(); });
+	}
+	bool is_list = source->type == LogicalOperatorType::LOGICAL_UNNEST && source->expressions.size() == 1 &&
+	               source->children[0]->type == LogicalOperatorType::LOGICAL_DUMMY_SCAN;
+	auto list = is_list ? source->expressions[0]->Cast<BoundUnnestExpression>().child.get() : nullptr;
+	if (!list || list->return_type.id() != LogicalTypeId::LIST || !Slots::IsComputedFromSlots(*list) ||
+	    !ComparesColumns(column) || !EqualsByBytes(column.return_type) || key->IsVolatile()) {
+		return false;
+	}
+	BoundOperatorExpression among(ExpressionType::COMPARE_IN, LogicalType::BOOLEAN);
+	among.children.push_back(column.Copy());
+	for (idx_t i = 0; i < ROWS_MAX; i++) {
+		auto element = [i](ClientContext &, const Value &value) {
+			idx_t count = value.IsNull() ? 0 : ListValue::GetChildren(value).size();
+			if (count == 0 || count > ROWS_MAX) {
+				throw InvalidInputException("the list does not suit a generic plan");
+			}
+			return ListValue::GetChildren(value)[MinValue(i, count - 1)];
+		};
+		auto slot = Slots::BeingPlanned()->Derive(list->Copy(), ListType::GetChildType(list->return_type), element);
+		ReplaceColumns(among.children.emplace_back(key->Copy()), [&](auto &) { return slot->Copy(); });
+	}
+	ReplaceInReaders(readers,
+	                 [&](auto &own) { return own.binding.table_index == join.mark_index ? among.Copy() : nullptr; });
+	plan = std::move(plan->children[0]);
+	return true;
+}
+
 bool FoldValues(RuleContext &context, LogicalPlan &plan, idx_t side, const Readers &readers) {
-	// Each row costs a comparison wherever a column is read.
-	constexpr idx_t ROWS_MAX = 32;
+	if (Slots::BeingPlanned() && !IsSmallPlan() && JoinTypeOf(*plan) == JoinType::MARK && FoldListSlot(plan, readers)) {
+		return true;
+	}
 	auto rows = !StateDependenciesOf(*plan->children[side])
 	                ? RowsOfValues(context.context, *plan->children[side], ROWS_MAX)
 	                : vector<KnownRow>();

@@ -65,7 +65,7 @@ void SimplifyNullSafeJoins(RuleContext &context) {
 				continue;
 			}
 			auto &condition = op.expressions[i]->Cast<BoundComparisonExpression>();
-			// A filter by a constant is planned apart from its statement (ADR 0035), and joins nothing.
+			// A filter by a constant is planned apart from its statement (ADR 0052), and joins nothing.
 			if (!condition.left->IsScalar() && !condition.right->IsScalar() &&
 			    is_equality(condition.GetExpressionType(), *condition.left, *condition.right)) {
 				condition.SetExpressionTypeUnsafe(ExpressionType::COMPARE_EQUAL);

@@ -1,5 +1,6 @@
 // Runs the rows of one phase. It alone decides what follows from a change, so that no step can forget it.
 #include "Plugins/AccelerationBasics/plan/inspection.hpp"
+#include "../slots/slots.hpp"
 #include "rewrites.hpp"
 
 namespace lbx {
@@ -71,6 +72,7 @@ void RunPhase(RuleContext &context, Phase phase) {
 	Rewriting rewriting(state);
 	for (auto &step : Rewrites()) {
 		if (step.phase == phase && step.apply && (step.kind == Rewrite::STEP || state.IsEnabled(step.name)) &&
+		    !(step.kind == Rewrite::FAST_PATH && IsSmallPlan()) &&
 		    (state.options.verifies ? RunVerifiedStep(context, step) : RunStep(context, step))) {
 			Trace(context, step.name);
 		}

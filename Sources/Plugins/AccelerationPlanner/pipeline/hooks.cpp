@@ -112,7 +112,7 @@ static void MatchAndMakeKey(RuleContext &context) {
 		facts.plan = "filter";
 		return;
 	}
-	facts.plan = PlanKey(context.context, *context.root);
+	facts.plan = IsSmallPlan() ? "" : PlanKey(context.context, *context.root);
 	NoteAggregates(facts);
 	RunPhase(context, Phase::KEYED);
 }
@@ -139,6 +139,7 @@ static void BeforeOptimizer(OptimizerExtensionInput &input, LogicalPlan &plan) {
 	if (facts.reads_datasets || facts.aggregates_tables) {
 		MatchAndMakeKey(context);
 	}
+	FoldSlots(context);
 	if (facts.declined) {
 		facts.rewrites.push_back({parts::EPOCH_AGGREGATE, facts.declined, facts.declined_text = facts.declined.Text()});
 	}
@@ -157,6 +158,7 @@ static void AfterOptimizer(OptimizerExtensionInput &input, LogicalPlan &plan) {
 	auto &facts = *state->facts;
 	RuleContext context(input.optimizer.binder, *state, plan);
 	context.optimizer = &input.optimizer;
+	EndOptimizerRun(context);
 	Trace(context, "DuckDB's optimizer");
 	if (state->admit) {
 		// Those that the matching of fast paths has turned off for this statement.

@@ -1,7 +1,7 @@
 // The C interface of lbx_facts.h.
-#include "../kept/reuse.hpp"
 #include "Plugins/AccelerationBasics/terms/aggregate.hpp"
 #include "Plugins/DuckDBPostgres/dialect.hpp"
+#include "Plugins/DuckDBPostgres/functions/time/statement_start.hpp"
 #include "Plugins/DuckDBScan/audit.hpp"
 #include "rewrites.hpp"
 #include "search_path_audit.hpp"
@@ -11,6 +11,7 @@
 #include "duckdb/main/prepared_statement_data.hpp"
 #include "duckdb/planner/planner.hpp"
 #include "duckdb/storage/buffer_manager.hpp"
+#include "lbx_generic.h"
 #include "lbx_planner.h"
 
 using namespace lbx;
@@ -173,8 +174,9 @@ void lbx::KeepPlan(ClientContext &context, PreparedStatementData &data, const lb
 static bool BindForValues(ClientContext &context, PreparedStatementWrapper &wrapper) {
 	auto &old = *wrapper.statement->data;
 	DialectState::Binding binding(*DialectState::Of(context), old.unbound_statement.get());
-	auto bound = BindWithValues(context, *old.unbound_statement, wrapper.values);
-	auto &planner = *bound;
+	Planner planner(context);
+	planner.parameter_data = wrapper.values;
+	planner.CreatePlan(old.unbound_statement->Copy());
 	if (!planner.plan || !planner.properties.bound_all_parameters) {
 		return false;
 	}
@@ -224,4 +226,15 @@ bool lbx_prepared_bind(duckdb_prepared_statement statement, const lbx_dependenci
 
 void lbx_prepared_expire(duckdb_prepared_statement statement) {
 	reinterpret_cast<PreparedStatementWrapper *>(statement)->statement->data->properties.always_require_rebind = true;
+}
+
+void lbx_prepared_keep_moment(duckdb_prepared_statement statement) {
+	reinterpret_cast<PreparedStatementWrapper *>(statement)->statement->data->properties.always_require_rebind = false;
+}
+
+bool lbx_connection_take_statement_start_read(duckdb_connection connection) {
+	auto &states = *ContextOf(connection).registered_state;
+	bool was_read = states.Get<ClientContextState>(STATEMENT_START_READ_KEY) != nullptr;
+	states.Remove(STATEMENT_START_READ_KEY);
+	return was_read;
 }

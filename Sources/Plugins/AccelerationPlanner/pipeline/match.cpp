@@ -10,6 +10,8 @@
 #include "../aggregates/rewrite.hpp"
 
 #include "duckdb/optimizer/column_binding_replacer.hpp"
+#include "../slots/slots.hpp"
+#include "optimizer_runs.hpp"
 #include "rewrites.hpp"
 
 namespace lbx {
@@ -282,6 +284,14 @@ private:
 
 void MatchFastPaths(RuleContext &rules) {
 	auto &state = rules.state;
+	// The values serve for estimates. Whatever else depends on them is a template, and is made again for each run.
+	auto slots = Slots::BeingPlanned();
+	if (IsSmallPlan()) {
+		return;
+	} else if (slots) {
+		FoldSlots(rules);
+		slots->Reveal(rules.context, *rules.root);
+	}
 	// Each relation as often as the plan scans it, and whether it has a row policy.
 	std::multimap<string, bool> scans;
 	EachOperator(*rules.root, [&](LogicalOperator &op) {
@@ -290,6 +300,9 @@ void MatchFastPaths(RuleContext &rules) {
 		}
 	});
 	Matcher(*rules.optimizer, state, rules).Run();
+	if (slots) {
+		slots->Hide();
+	}
 	state.facts->is_reusable = IsReusable(rules.context, state, scans);
 }
 

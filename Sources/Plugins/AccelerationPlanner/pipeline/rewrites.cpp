@@ -135,7 +135,7 @@ constexpr Rewrite REWRITES[] = {
      "An aggregate or `LIMIT 1` that compares the outer row with a relation of at most 8,192 rows, such as \"the rate "
      "that was valid then\", is computed once for each class of outer values, and looked up."},
 
-	{Phase::TRANSLATED, RULE, BOUND_ACROSS_CAST, LocalizeZonedBounds, KEEPS,
+	{Phase::TRANSLATED, RULE, "zoned bound as local time", LocalizeZonedBounds, KEEPS,
      "A bound takes its column's type, so that it skips row groups: a `timestamptz`, such as `now()`, on a `timestamp` "
      "or `date`, and a float on an integer."},
 	{Phase::TRANSLATED, FAST_PATH, "latest rows first", ReadLatestRowsFirst, KEEPS,
@@ -213,8 +213,8 @@ constexpr Rewrite REWRITES[] = {
 	{Phase::FINAL, STEP, "derived relations first", OrderDerivedInputs, KEEPS,
      "A subquery whose result the kernels read runs before them."},
 	{Phase::FINAL, FAST_PATH, GENERIC_PLAN, nullptr, KEEPS,
-     "A statement that reads few rows keeps one finished plan for all values of its parameters, of the clock and of "
-     "the settings in its policies."},
+     "A statement keeps one finished plan for all values of its literals and parameters, of the clock and of the "
+     "settings in its policies."},
 };
 
 } // namespace

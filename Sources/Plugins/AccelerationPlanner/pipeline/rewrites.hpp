@@ -33,7 +33,7 @@ struct Rewrite {
 	const char *name;
 	// Null for a fast path that the step before it chooses.
 	void (*apply)(RuleContext &);
-	// A statement's template and its filter are planned apart (ADR 0035), and the filter brings all conditions below
+	// A statement's template and its filter are planned apart (ADR 0052), and the filter brings all conditions below
 	// the WHERE clause. So they no longer fit together once a rule has moved or made a condition in one of them.
 	enum Conditions { MOVES_CONDITIONS, KEEPS_CONDITIONS } conditions;
 	// For the manual. A row that repeats an earlier name has none.

@@ -196,7 +196,7 @@ Obstacle OrderedPlan::AddTerms(vector<Bound> filters, vector<Bound> values, idx_
 	for (auto &filter : filters) {
 		aggregate->conditions.push_back(filter->Copy());
 	}
-	splitter.AddFilters(std::move(filters), values);
+	splitter.AddFilters(FilledConditions(search.context, filters), values);
 	for (idx_t i = 0; i < key_count; i++) {
 		aggregate->Add(LBX_KEY, std::move(values[i]));
 	}

@@ -1,4 +1,5 @@
 #include "slots.hpp"
+#include "Plugins/AccelerationBasics/plan/digest.hpp"
 
 #include "duckdb/catalog/catalog_entry/scalar_function_catalog_entry.hpp"
 #include "duckdb/parser/expression/bound_expression.hpp"
@@ -22,6 +23,7 @@ using ParameterVisitor = std::function<void(Parsed &, const string &name)>;
 constexpr char REPEAT_MARK = '#';
 // In the name of a policy's slot, before its number.
 constexpr const char *POLICY_SLOT = "policy value ";
+constexpr const char *COMPUTED_SLOT = "computed ";
 
 // These have no arguments. The last keeps the time of its binding, and the others ask the running transaction.
 constexpr const char *CLOCK_FUNCTIONS[] = {"now",   "get_current_timestamp", "transaction_timestamp", "current_date",
@@ -29,7 +31,6 @@ constexpr const char *CLOCK_FUNCTIONS[] = {"now",   "get_current_timestamp", "tr
 
 thread_local Slots *being_planned = nullptr;
 
-// DuckDB would not cast a bare parameter, but change its type. So the slot is the only operand of a COALESCE.
 Bound SlotExpression(const string &name, shared_ptr<BoundParameterData> data, optional_idx position) {
 	auto slot = make_uniq<BoundParameterExpression>(name);
 	slot->return_type = data->return_type;
@@ -149,11 +150,45 @@ bool MeetsOtherType(const Expression &expression) {
 	return meets;
 }
 
-bool IsWrappedSlot(const Expression &expression) {
-	return expression.GetExpressionType() == ExpressionType::OPERATOR_COALESCE &&
-	       expression.Cast<BoundOperatorExpression>().children.size() == 1 &&
-	       expression.Cast<BoundOperatorExpression>().children[0]->GetExpressionClass() ==
-	           ExpressionClass::BOUND_PARAMETER;
+void UnwrapSlots(Bound &expression) {
+	ExpressionIterator::EnumerateChildren(*expression, UnwrapSlots);
+	if (expression->GetExpressionType() == ExpressionType::OPERATOR_COALESCE) {
+		if (auto &operands = expression->Cast<BoundOperatorExpression>().children; operands.size() == 1) {
+			expression = Bound(std::move(operands[0]));
+		}
+	}
+}
+
+void EachSlot(LogicalOperator &plan, const std::function<void(BoundParameterExpression &)> &visit) {
+	EachExpression(plan, [&](Bound &expression) {
+		ExpressionIterator::VisitExpressionMutable<BoundParameterExpression>(
+			expression, [&](BoundParameterExpression &slot, Bound &) { visit(slot); });
+	});
+}
+
+bool IsComparison(const ParsedExpression &expression) {
+	auto kind = expression.GetExpressionClass();
+	if (kind == ExpressionClass::FUNCTION) {
+		auto &name = expression.Cast<FunctionExpression>().function_name;
+		return StringUtil::Contains(name, "~~") || StringUtil::Contains(name, "like_escape");
+	}
+	return kind == ExpressionClass::COMPARISON || kind == ExpressionClass::BETWEEN ||
+	       expression.GetExpressionType() == ExpressionType::COMPARE_IN ||
+	       expression.GetExpressionType() == ExpressionType::COMPARE_NOT_IN;
+}
+
+void CollectUncompared(Parsed &expression, std::set<string> &names) {
+	auto inside = [&](Parsed &child) { CollectUncompared(child, names); };
+	auto kind = expression->GetExpressionClass();
+	if (kind == ExpressionClass::PARAMETER) {
+		names.insert(expression->Cast<ParameterExpression>().identifier);
+	} else if (kind == ExpressionClass::SUBQUERY) {
+		if (auto &subquery = expression->Cast<SubqueryExpression>(); subquery.subquery_type != SubqueryType::ANY) {
+			ParsedExpressionIterator::EnumerateQueryNodeChildren(*subquery.subquery->node, inside);
+		}
+	} else if (!IsComparison(*expression)) {
+		ParsedExpressionIterator::EnumerateChildren(*expression, inside);
+	}
 }
 
 void Replace(Parsed &place, Parsed replacement) {
@@ -210,23 +245,36 @@ void DeferSeries(TableRef &ref) {
 
 } // namespace
 
-Slots::Planning::Planning(Slots &slots) {
+Slots::Planning::Planning(Slots &slots, const RunValues &values) {
 	being_planned = &slots;
+	slots.first_values = &values;
 }
 
 Slots::Planning::~Planning() {
-	being_planned = nullptr;
+	std::exchange(being_planned, nullptr)->first_values = nullptr;
 }
 
 Slots *Slots::BeingPlanned() {
 	return being_planned;
 }
 
-void Slots::TypeParameters(QueryNode &query, const ParameterValues &values) {
+Bound Slots::SlotFor(const string &name, const Data &slot) {
+	return SlotExpression(name, named[name] = slot, {});
+}
+
+std::set<string> Slots::UncomparedParameters(QueryNode &query, const ParameterValues &values) {
+	std::set<string> found, names;
+	ParsedExpressionIterator::EnumerateQueryNodeChildren(query, [&](Parsed &own) { CollectUncompared(own, found); });
+	std::copy_if(found.begin(), found.end(), std::inserter(names, names.end()),
+	             [&](auto &name) { return !values.at(name).GetValue().type().IsTemporal(); });
+	return names;
+}
+
+void Slots::TypeParameters(QueryNode &query, const std::set<string> &pinned) {
 	std::map<string, idx_t> uses;
 	ParameterVisitor type = [&](Parsed &place, const string &name) {
-		auto &value = values.at(name).GetValue();
-		if (value.IsNull() || value.type() == LogicalType::BOOLEAN) {
+		auto &value = first_values->parameters.at(name).GetValue();
+		if (value.IsNull() || value.type() == LogicalType::BOOLEAN || pinned.count(name)) {
 			Replace(place, make_uniq<ConstantExpression>(constants[name] = value));
 		} else if (value.type().id() == LogicalTypeId::VARCHAR) {
 			// Fit checks it even if a settled test for NULL was its only use.
@@ -237,7 +285,7 @@ void Slots::TypeParameters(QueryNode &query, const ParameterValues &values) {
 				place->Cast<ParameterExpression>().identifier = name + REPEAT_MARK + std::to_string(earlier);
 			}
 		} else {
-			auto &slot = typed.emplace(name, EmptySlot(value.type())).first->second;
+			auto &slot = named[name] = typed.emplace(name, EmptySlot(value.type())).first->second;
 			Replace(place, make_uniq<ParsedSlot>(name, slot, place->GetQueryLocation()));
 		}
 	};
@@ -257,12 +305,12 @@ Bound Slots::ClockSlot(ClientContext &context, const string &function) {
 		slot = EmptySlot(call->return_type);
 		call = function == "current_localtimestamp" ? nullptr : std::move(call);
 	}
-	return SlotExpression(function + "()", slot, {});
+	return SlotFor(function + "()", slot);
 }
 
 Bound Slots::PolicySlot(idx_t index) {
 	auto &slot = policy_slots.emplace(index, EmptySlot(LogicalType::VARCHAR)).first->second;
-	return SlotExpression(POLICY_SLOT + std::to_string(index), slot, {});
+	return SlotFor(POLICY_SLOT + std::to_string(index), slot);
 }
 
 lbx_state Slots::ClockState() const {
@@ -273,14 +321,46 @@ lbx_state Slots::ClockState() const {
 	return state;
 }
 
-void Slots::TakeTexts(bound_parameter_map_t &parameters) {
-	for (auto &[name, data] : std::exchange(parameters, {})) {
-		auto mark = name.find(REPEAT_MARK);
-		texts.emplace_back(name.substr(0, mark), data);
-		if (mark == string::npos) {
-			parameters[name] = data;
-		}
+void Slots::NoteTexts(const bound_parameter_map_t &parameters) {
+	for (auto &[name, data] : parameters) {
+		texts.emplace_back(name.substr(0, name.find(REPEAT_MARK)), named[name] = data);
 	}
+}
+
+void Slots::Pin(const Expression &expression) const {
+	ValuesWanted wanted;
+	std::function<void(const Expression &)> collect = [&](const Expression &input) {
+		ExpressionIterator::VisitExpression<BoundParameterExpression>(input, [&](auto &slot) {
+			if (auto &name = slot.identifier; StringUtil::StartsWith(name, COMPUTED_SLOT)) {
+				collect(*derived[std::stoul(name.substr(strlen(COMPUTED_SLOT)))].input);
+			} else {
+				wanted.names.insert(name.substr(0, name.find(REPEAT_MARK)));
+			}
+		});
+	};
+	collect(expression);
+	throw wanted;
+}
+
+void Slots::Reveal(ClientContext &context, LogicalOperator &plan) {
+	EachSlot(plan, [&](BoundParameterExpression &slot) { slot.parameter_data = named.at(slot.identifier); });
+	auto reads_before = ClockReadsOfThread();
+	Fill(context, *first_values);
+	clock_reads += ClockReadsOfThread() - reads_before;
+}
+
+void Slots::Hide() {
+	for (auto &[name, slot] : named) {
+		slot->SetValue(Value(slot->return_type));
+	}
+}
+
+string Slots::ValuesKey() const {
+	DigestWriter key;
+	for (auto &[name, slot] : unwrapped) {
+		key.Add(name).Add(slot->GetValue());
+	}
+	return unwrapped.empty() ? "" : key.Finish()->Text();
 }
 
 bool Slots::ComparesPolicyValueWithOtherType(LogicalOperator &plan) {
@@ -317,7 +397,7 @@ bool Slots::IsComputedFromSlots(const Expression &expression) {
 }
 
 void Slots::Fold(Bound &expression) {
-	if (IsWrappedSlot(*expression) || expression->GetExpressionClass() == ExpressionClass::BOUND_PARAMETER) {
+	if (SlotOf(*expression)) {
 		return;
 	} else if (!IsComputedFromSlots(*expression)) {
 		return ExpressionIterator::EnumerateChildren(*expression, [&](Bound &part) { Fold(part); });
@@ -328,14 +408,14 @@ void Slots::Fold(Bound &expression) {
 
 Bound Slots::Derive(Bound input, const LogicalType &type, Conversion convert) {
 	auto alias = input->GetAlias();
-	Unwrap(input);
+	UnwrapSlots(input);
 	// Equal expressions stay equal, as the keys of a GROUP BY and their uses must.
 	auto is_same = [&](const Derived &known) { return !convert && !known.convert && known.input->Equals(*input); };
 	idx_t index = std::find_if(derived.begin(), derived.end(), is_same) - derived.begin();
 	if (index == derived.size()) {
 		derived.push_back({std::move(input), std::move(convert), EmptySlot(type)});
 	}
-	auto slot = SlotExpression("computed " + std::to_string(index), derived[index].slot, {});
+	auto slot = SlotFor(COMPUTED_SLOT + std::to_string(index), derived[index].slot);
 	slot->SetAlias(std::move(alias));
 	return slot;
 }
@@ -355,19 +435,16 @@ bool Slots::ShowsParameterName(LogicalOperator &plan) {
 	return found;
 }
 
-void Slots::Unwrap(Bound &expression) {
-	ExpressionIterator::EnumerateChildren(*expression, [](Bound &child) { Unwrap(child); });
-	if (expression->GetExpressionType() == ExpressionType::OPERATOR_COALESCE) {
-		if (auto &operands = expression->Cast<BoundOperatorExpression>().children; operands.size() == 1) {
-			expression = Bound(std::move(operands[0]));
-		}
-	}
+void Slots::Unwrap(LogicalOperator &plan) {
+	EachExpression(plan, UnwrapSlots);
+	EachSlot(plan, [&](BoundParameterExpression &slot) { unwrapped[slot.identifier] = slot.parameter_data; });
 }
 
 bool Slots::Fit(const ParameterValues &values) const {
 	auto is_same = [&](auto &constant) {
 		auto &value = values.at(constant.first).GetValue();
-		return value.type() == constant.second.type() && Value::NotDistinctFrom(value, constant.second);
+		// Values may be equal and still differ, as 0 and -0, or 1 day and 24 hours.
+		return DigestWriter().Add(value).Finish() == DigestWriter().Add(constant.second).Finish();
 	};
 	auto has_type = [&](auto &slot) {
 		auto &value = values.at(slot.first).GetValue();
@@ -377,7 +454,8 @@ bool Slots::Fit(const ParameterValues &values) const {
 	       std::all_of(texts.begin(), texts.end(), has_type) && std::all_of(typed.begin(), typed.end(), has_type);
 }
 
-void Slots::Fill(ClientContext &context, const ParameterValues &values, const vector<string> &policy_values) const {
+void Slots::Fill(ClientContext &context, const RunValues &run) const {
+	auto &[values, policy_values] = run;
 	auto set = [](BoundParameterData &slot, Value value) {
 		// The binder changes a slot's type in the place of a cast, unless the slot is wrapped.
 		if (value.type() != slot.return_type) {

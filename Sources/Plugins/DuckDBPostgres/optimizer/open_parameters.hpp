@@ -12,8 +12,12 @@ namespace lbx::optimizer {
 // The parameters of a plan that is made without their values.
 class OpenParameters {
 public:
-	explicit OpenParameters(duckdb::LogicalOperator &plan) {
-		Each(plan, [&](Parameter &parameter) { places.emplace(parameter.identifier, parameter.parameter_data); });
+	// DuckDB takes the type from a parameter that is in a condition above a scan, so as to plan again with its value.
+	// The slots of a generic plan get theirs back.
+	OpenParameters(duckdb::LogicalOperator &plan, bool are_slots) : are_slots(are_slots) {
+		Each(plan, [&](Parameter &parameter) {
+			places.emplace(parameter.identifier, std::pair(parameter.parameter_data, parameter.return_type));
+		});
 	}
 
 	// After each rule, since the next may mark a parameter as one whose value it needs.
@@ -21,9 +25,13 @@ public:
 		if (places.empty()) {
 			return;
 		}
+		for (auto &[name, place] : places) {
+			place.first->return_type = are_slots ? place.second : place.first->return_type;
+		}
 		Each(plan, [&](Parameter &parameter) {
 			if (auto found = places.find(parameter.identifier); found != places.end()) {
-				parameter.parameter_data = found->second;
+				parameter.parameter_data = found->second.first;
+				parameter.return_type = are_slots ? found->second.second : parameter.return_type;
 			}
 		});
 	}
@@ -45,7 +53,8 @@ private:
 		});
 	}
 
-	std::map<std::string, duckdb::shared_ptr<duckdb::BoundParameterData>> places;
+	const bool are_slots;
+	std::map<std::string, std::pair<duckdb::shared_ptr<duckdb::BoundParameterData>, duckdb::LogicalType>> places;
 };
 
 } // namespace lbx::optimizer

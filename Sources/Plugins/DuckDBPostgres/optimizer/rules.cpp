@@ -4,6 +4,7 @@
 #include "../functions/types/long_lists.hpp"
 #include "../passes/passes.hpp"
 #include "Plugins/DuckDBScan/heap.hpp"
+#include "Plugins/DuckDBScan/scan_keys.hpp"
 #include "guards.hpp"
 #include "index_keys.hpp"
 #include "many_joins.hpp"
@@ -248,7 +249,11 @@ void RunRules(OptimizerExtensionInput &input, Plan &plan) {
 		AttachIndexKeys(input.context, *plan);
 		auto skipped = input.context.registered_state->Get<SkippedRules>(SkippedRules::KEY);
 		auto watcher = input.context.registered_state->Get<RuleWatcher>(RuleWatcher::KEY);
-		OpenParameters parameters(*plan);
+		auto is_generic = [](LogicalOperator &op) {
+			auto get = op.type == Op::LOGICAL_GET ? &op.Cast<LogicalGet>() : nullptr;
+			return get && get->function.name == "lbx_scan" && IsGeneric(get->bind_data->Cast<ScanBindData>());
+		};
+		OpenParameters parameters(*plan, AnyOperator(*plan, is_generic));
 		for (auto &step : Steps()) {
 			// Before a document's cast moves into a projection of its own.
 			if (step.type == Type::COMMON_SUBEXPRESSIONS) {

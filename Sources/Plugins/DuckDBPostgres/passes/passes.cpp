@@ -101,6 +101,18 @@ void RepeatGuards(Optimizer &optimizer, unique_ptr<LogicalOperator> &plan) {
 	GuardCoalesce(input, plan);
 }
 
+void SimplifyConditions(ClientContext &context, vector<unique_ptr<Expression>> &conditions) {
+	auto binder = Binder::CreateBinder(context);
+	Optimizer optimizer(*binder, context);
+	unique_ptr<LogicalOperator> filter = make_uniq<LogicalFilter>();
+	filter->expressions = std::move(conditions);
+	OptimizerExtensionInput input{context, optimizer, nullptr};
+	GuardRewriter(input, filter);
+	RepeatGuards(optimizer, filter);
+	optimizer.rewriter.VisitOperator(*filter);
+	conditions = std::move(filter->expressions);
+}
+
 void RegisterPasses(ClientContext &context) {
 	InstallOptimizer(context);
 	PlannerExtension planner;

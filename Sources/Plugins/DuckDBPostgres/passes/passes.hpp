@@ -48,6 +48,8 @@ void RegisterPasses(ClientContext &context);
 // For a plan whose expressions were moved or folded after the passes. It runs the guards that look at several
 // expressions together. Those that look at one are rules of the expression rewriter, and see whatever reaches that.
 void RepeatGuards(duckdb::Optimizer &optimizer, unique_ptr<duckdb::LogicalOperator> &plan);
+// DuckDB's expression rewriter with its guards, for conditions that have got their constants after the passes.
+void SimplifyConditions(ClientContext &context, vector<unique_ptr<duckdb::Expression>> &conditions);
 // Makes RewriteTruncatedComparisons the rewriter's first rule, unless it is.
 void GuardTruncations(duckdb::Optimizer &optimizer);
 

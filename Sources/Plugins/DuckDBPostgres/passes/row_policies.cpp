@@ -8,7 +8,7 @@
 #include "row_policies.hpp"
 #include "Plugins/DuckDBScan/connection.hpp"
 #include "Plugins/DuckDBScan/named.hpp"
-#include "../preparation.hpp"
+#include "../dialect.hpp"
 #include "../views.hpp"
 #include "../functions/types/long_lists.hpp"
 #include "../functions/binding.hpp"
@@ -413,31 +413,6 @@ StoredView &ViewEntry::Secured(ClientContext &context, RelationTransaction &tran
 		secured = WithQuery(std::move(query));
 	}
 	return *secured;
-}
-
-// It must cover all that Secured reads.
-string PoliciesOfViews(ClientContext &context, const Dependencies &dependencies) {
-	auto policies = RowPolicies::Of(context);
-	string text;
-	auto add = [&](const string &part) { text += to_string(part.size()) + ":" + part; };
-	for (auto &lookup : dependencies.lookups) {
-		auto entry = lookup.entry.lock();
-		if (!entry || entry->type != CatalogType::VIEW_ENTRY) {
-			continue;
-		}
-		auto key = RowPolicies::Key(entry->ParentSchema().name, entry->name);
-		auto owner = policies->view_scopes.find(key);
-		add(key);
-		add(owner == policies->view_scopes.end() ? "" : to_string(owner->second));
-		add(StringUtil::Contains(policies->trusted_views, "\n" + key + "\n") ? "trusted" : "");
-		add(policies->conditions.empty() ? "" : "restricted");
-		if (auto found = policies->conditions.find(key); found != policies->conditions.end()) {
-			for (auto &[scope, condition] : found->second) {
-				add(to_string(scope) + " " + condition);
-			}
-		}
-	}
-	return text;
 }
 
 void ApplyRowPolicies(PlannerExtensionInput &input, BoundStatement &statement) {

@@ -18,10 +18,26 @@ package struct PolicyValues: Sendable {
 /// See lbx_generic.h. The parameters are bound before each call.
 extension PreparedQuery {
     /// Returns why the statement cannot have a generic plan, or nil.
-    package func makeGeneric(_ policyValues: PolicyValues) -> String? {
+    package func makeGeneric(_ policyValues: PolicyValues, reference: QueryFacts?, isSmall: Bool) -> String? {
         watch.willTake()
-        defer { watch.didGive() }
-        return unsafe policyValues.withCValue { unsafe lbx_generic_make(handle, $0).map { unsafe String(cString: $0) } }
+        defer { withExtendedLifetime(reference) { watch.didGive() } }
+        return unsafe policyValues.withCValue {
+            unsafe lbx_generic_make(handle, $0, reference?.native?.handle, isSmall).map { unsafe String(cString: $0) }
+        }
+    }
+
+    /// The facts of one run of a plan that is not small. nil if that does not suit the values, or `isOutdated`.
+    package func instantiateGeneric(
+        _ facts: QueryFacts, _ policyValues: PolicyValues, on connection: Connection, isOutdated: inout Bool
+    ) -> QueryFacts? {
+        guard let own = facts.native else { return nil }
+        watch.willTake()
+        defer { withExtendedLifetime(facts) { watch.didGive() } }
+        let kept: OpaquePointer? = unsafe facts.readsOnlyDatasets ? facts.dependencies.handle : nil
+        let made: OpaquePointer? = unsafe policyValues.withCValue {
+            unsafe lbx_generic_instantiate(handle, own.handle, kept, $0, &isOutdated)
+        }
+        return unsafe made.map { unsafe QueryFacts(taking: $0, of: connection, macroVersion: own.macroVersion) }
     }
 
     package var fitsGenericPlan: Bool { unsafe lbx_generic_fits(handle) }
@@ -36,4 +52,9 @@ extension PreparedQuery {
             }
         }
     }
+}
+
+extension Connection {
+    /// Whether statement_timestamp() was computed since the last call.
+    package func takeStatementStartRead() -> Bool { unsafe lbx_connection_take_statement_start_read(handle) }
 }

@@ -1,118 +1,142 @@
-/// A text as its values and the rest. It is the only code that takes literals and parameters out of a text.
+/// A statement as its values and the rest. It is the only code that turns literals into parameters (ADR 0052).
 ///
-/// Each phase reads other literals, so each has a rule for those that it can do without: `Fingerprint`, `LiftedText`,
-/// `compared` for the analyzer, and `bound` for DuckDB's binder.
+/// A value is a plain number with its sign, a plain string, a parameter, or a list of those. What decides names or types
+/// stays in the text, as in `ORDER BY 1`, `x[1]` and `INTERVAL '1' DAY`.
 package struct TextShape: Sendable {
-    package struct Value: Sendable {
-        /// All items of a list share one place in the key.
-        package enum Role: Sendable { case alone, firstItem, nextItem }
-
-        package let token: Token
-        package let role: Role
+    package enum Literal: Sendable, Hashable {
+        case integer(Int64)
+        /// Digits without the point, and how many are behind it: 1.50 is 150 and 2.
+        case decimal(Int64, digits: UInt8, scale: UInt8)
+        case string(String)
+        /// The client's $n.
+        case parameter(Int)
     }
 
-    /// What stands for a value in the key.
-    struct Mark: Equatable {
-        let text: String
-        /// The value begins so many tokens earlier, as with a sign.
-        var leadingTokens: Int = 0
+    /// One value's place in the text.
+    package struct Slot: Sendable {
+        /// Its indexes in `literals`. Only a list has several.
+        package var items: Range<Int>
+        /// The items of IN, or of an array under ANY or ALL. Repeating one changes nothing.
+        package var isList: Bool = false
+        /// It is a whole operand of a comparison, a limit, or a typed string. Elsewhere DuckDB's dialect may choose a
+        /// type or a function by a literal's value.
+        package var isCompared: Bool = false
+        /// It is the text of an interval, which each dialect reads by its own rules.
+        package var isInterval: Bool = false
+        /// It is in GROUP BY, ORDER BY or PARTITION BY, where an expression may have to repeat another.
+        package var isKey: Bool = false
+        var bytes: Range<Int>
+        /// The bytes of the type before a string, as in DATE '…'.
+        var typePrefix: Range<Int>?
+        /// The bytes of the cast behind each item of a list.
+        var itemCast: Range<Int>?
+    }
 
-        /// Values of one kind are interchangeable. No text has a zero byte.
-        static func kind(_ name: String) -> Mark { Mark(text: "\0\(name)\0") }
+    /// For each slot, how many parameters take its place: 0 leaves it in the text, and a list is padded to that many.
+    package typealias Widths = [Int]
+
+    /// The text with parameters in the place of values.
+    package struct Parameterized: Sendable {
+        package let sql: String
+        /// For each parameter: its value, and the index of its slot.
+        package let sources: [(literal: Literal, slot: Int)]
     }
 
     /// From this length on a list is a single constant to the engine (Analyzer/Engine/EngineWriter+Lists.swift).
     package static let longListMin: Int = 128
 
-    /// The text with a mark in the place of each value.
+    /// Equal for statements that differ only in their values, and in the lengths of their lists.
     package let key: String
-    package let values: [Value]
+    package let literals: [Literal]
+    package let slots: [Slot]
+    private let bytes: [UInt8]
+    private let span: Range<Int>
 
-    package var hasLists: Bool { values.contains { $0.role != .alone } }
-
-    /// Linear in the text's length.
-    /// - Parameters:
-    ///   - isNormalized: The key has no comments, and a single spelling of blanks and capitals.
-    ///   - listLengths: The items of an IN with one of these lengths are one list, if they all have the same mark.
-    ///   - rule: The mark of the token at a place, or nil if it stays. With `listLengths` it is also asked ahead.
-    init(
-        _ text: SQLText, tokens: Range<Int>? = nil, isNormalized: Bool = false, listLengths: Range<Int>? = nil,
-        rule: (_ place: Int) -> Mark?
-    ) {
-        let places: Range<Int> = tokens ?? 0..<text.tokens.count - 1
-        let whole: Range<Int> = tokens.map { text.span($0.lowerBound, $0.upperBound) } ?? text.bytes.indices
-        var (bytes, values): ([UInt8], [Value]) = ([], [])
-        bytes.reserveCapacity(whole.count + 8)
-        var (place, copied): (Int, Int) = (places.lowerBound, whole.lowerBound)
-        while place < places.upperBound {
-            defer { place += 1 }
-            let token: Token = text.tokens[place]
-            if isNormalized {
-                if Self.needsBlank(text.token(at: place - 1).kind, token.kind) { bytes.append(0x20) }
-                copied = token.start
-            }
-            guard let mark = rule(place) else {
-                if isNormalized { Self.append(token, of: text, to: &bytes) }
-                continue
-            }
-            bytes += text.bytes[copied..<text.tokens[place - mark.leadingTokens].start]
-            bytes += mark.text.utf8
-            if let listLengths, let items = Self.list(from: place, mark, listLengths, text, rule) {
-                values += items.map { Value(token: text.tokens[$0], role: $0 == place ? .firstItem : .nextItem) }
-                bytes += [1, 0]
-                place = items[items.count - 1]
-            } else {
-                values.append(Value(token: token, role: .alone))
-            }
-            copied = text.tokens[place].end
+    /// Of the query or change in these tokens. nil if it has no value, or too many. Linear in the text's length.
+    package init?(_ text: SQLText, tokens: Range<Int>) {
+        var scanner = ValueScanner(text: text, tokens: tokens)
+        guard scanner.scan() else { return nil }
+        (literals, slots, bytes) = (scanner.literals, scanner.slots, text.bytes)
+        span = text.span(tokens.lowerBound, tokens.upperBound)
+        var (key, copied): ([UInt8], Int) = ([], span.lowerBound)
+        key.reserveCapacity(span.count + 8)
+        for slot in slots {
+            key += bytes[copied..<slot.bytes.lowerBound]
+            // No text has a zero byte.
+            key.append(0)
+            if let type = slot.typePrefix ?? slot.itemCast { key += bytes[type] }
+            key.append(literals[slot.items.lowerBound].kind)
+            copied = slot.bytes.upperBound
         }
-        if !isNormalized { bytes += text.bytes[copied..<whole.upperBound] }
-        (key, self.values) = (String(decoding: bytes, as: UTF8.self), values)
+        key += bytes[copied..<span.upperBound]
+        self.key = String(decoding: key, as: UTF8.self)
     }
 
-    /// The places of all values of `IN (v, …)` or `IN (CAST(v AS type), …)`, if the first is at `first`.
-    private static func list(
-        from first: Int, _ mark: Mark, _ lengths: Range<Int>, _ text: SQLText, _ rule: (Int) -> Mark?
-    ) -> [Int]? {
-        let before: Int = text.isWord(text.token(at: first - 2), "cast") ? 2 : 0
-        guard text.token(at: first - 1).kind == .leftParen, text.token(at: first - before - 1).kind == .leftParen,
-            text.isWord(text.token(at: first - before - 2), "in")
-        else { return nil }
-        var after: Int = before > 0 ? 1 : 0
-        while after > 0, text.token(at: first + after).kind == .word { after += 1 }
-        guard after == 0 || text.token(at: first + after).kind == .rightParen else { return nil }
-        func frame(_ place: Int) -> [ArraySlice<UInt8>] {
-            let value: Token = text.tokens[place]
-            return [
-                text.bytes[text.tokens[place - before].start..<value.start],
-                text.bytes[value.end..<text.tokens[place + after].end],
-            ]
+    /// `castsDecimals` keeps the engine from giving a decimal the digits of what stands beside it.
+    package func parameterized(_ widths: Widths, castsDecimals: Bool) -> Parameterized {
+        var (sql, copied): ([UInt8], Int) = ([], span.lowerBound)
+        sql.reserveCapacity(span.count + 32)
+        let sources: [(Literal, Int)] = replace(widths, castsDecimals: castsDecimals) { range, replacement in
+            sql += bytes[copied..<range.lowerBound]
+            sql += replacement
+            copied = range.upperBound
         }
-        var (items, last): ([Int], Int) = ([first], first)
-        while text.token(at: last + after + 1).kind == .comma {
-            last += after + before + 2
-            guard items.count < lengths.upperBound, last + after < text.tokens.count,
-                text.tokens[last].kind == text.tokens[first].kind, rule(last) == mark,
-                before == 0 || frame(last) == frame(first)
-            else { return nil }
-            items.append(last)
-        }
-        return text.token(at: last + after + 1).kind == .rightParen && lengths.contains(items.count) ? items : nil
+        sql += bytes[copied..<span.upperBound]
+        return Parameterized(sql: String(decoding: sql, as: UTF8.self), sources: sources)
     }
 
-    private static func append(_ token: Token, of text: SQLText, to bytes: inout [UInt8]) {
-        guard token.kind == .word else {
-            bytes += text.bytes[token.range]
-            return
+    /// Where a byte of the parameterized text stands in the statement. One of a parameter is at its value's start.
+    package func offset(ofParameterized offset: Int, _ widths: Widths, castsDecimals: Bool) -> Int {
+        var (shift, found): (Int, Int?) = (span.lowerBound, nil)
+        _ = replace(widths, castsDecimals: castsDecimals) { range, replacement in
+            guard found == nil, offset + shift >= range.lowerBound else { return }
+            if offset + shift < range.lowerBound + replacement.count { found = range.lowerBound }
+            shift += range.count - replacement.count
         }
-        for byte in text.bytes[token.range] { bytes.append(SQLText.lower(byte)) }
+        return (found ?? offset + shift) - span.lowerBound
     }
 
-    private static func needsBlank(_ left: Token.Kind, _ right: Token.Kind) -> Bool {
-        switch (left, right) {
-        case (.end, _), (.leftParen, _), (_, .rightParen), (_, .comma), (.dot, _), (_, .dot): false
-        case (_, .cast), (.cast, _), (.leftBracket, _), (_, .rightBracket), (_, .leftBracket), (_, .semicolon): false
-        default: true
+    private func replace(_ widths: Widths, castsDecimals: Bool, _ write: (Range<Int>, [UInt8]) -> Void)
+        -> [(Literal, Int)]
+    {
+        var (sources, shared): ([(Literal, Int)], [Literal: Int]) = ([], [:])
+        // The binder knows two expressions for the same only if they have the same parameters.
+        let keys = Set(slots.indices.filter { slots[$0].isKey && widths[$0] > 0 }.flatMap { literals[slots[$0].items] })
+        for (index, slot) in slots.enumerated() where widths[index] > 0 {
+            var words: [UInt8] = []
+            for item in 0..<widths[index] {
+                let literal: Literal = literals[min(slot.items.lowerBound + item, slot.items.upperBound - 1)]
+                let isShared: Bool = literal.isParameter && !slot.isList || keys.contains(literal)
+                let number: Int = (isShared ? shared[literal] : nil) ?? sources.count + 1
+                if number > sources.count { sources.append((literal, index)) }
+                if isShared { shared[literal] = number }
+                var name: String = "$\(number)"
+                if castsDecimals, case .decimal(_, let digits, let scale) = literal {
+                    name = "CAST(\(name) AS decimal(\(digits), \(scale)))"
+                }
+                words += (item == 0 ? " " : ", ").utf8
+                if let type = slot.typePrefix {
+                    words += Array("CAST(\(name) AS ".utf8) + bytes[type] + ")".utf8
+                } else {
+                    words += name.utf8
+                }
+                if let cast = slot.itemCast { words += bytes[cast] }
+            }
+            write(slot.bytes, words + " ".utf8)
+        }
+        return sources
+    }
+}
+
+extension TextShape.Literal {
+    package var isParameter: Bool { if case .parameter = self { true } else { false } }
+
+    fileprivate var kind: UInt8 {
+        switch self {
+        case .integer: UInt8(ascii: "i")
+        case .decimal: UInt8(ascii: "d")
+        case .string: UInt8(ascii: "s")
+        case .parameter: UInt8(ascii: "p")
         }
     }
 }

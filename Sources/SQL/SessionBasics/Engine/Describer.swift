@@ -23,9 +23,6 @@ package struct Describer {
     package let datasetNames: Set<String>
     package let tableNames: Set<String>
     package let output: OutputQuestion?
-    /// Its transaction has changed definitions, which no kept plan knows of.
-    package let hasOwnDefinitions: Bool
-    package let policySlots: PolicySlots?
     /// Of parameters that stand in ANY(…) and have no type of the client's.
     private(set) var arrays: [Int: DataType] = [:]
     /// By the engine's numbers: parameters of long lists, and the one of each that is described for all.
@@ -35,9 +32,8 @@ package struct Describer {
         rewritten: RewrittenSQL, parsed: ParsedQuery, prefix: String, suffix: String, clientTypes: [DataType?],
         wantedTypes: [Int: DataType], session: @escaping @Sendable (SessionReference) -> String,
         volatileNames: Set<String>, datasetNames: Set<String>, tableNames: Set<String>, output: OutputQuestion?,
-        hasOwnDefinitions: Bool, policySlots: PolicySlots?, arrays: [Int: DataType] = [:], leaders: [Int: Int] = [:]
+        arrays: [Int: DataType] = [:], leaders: [Int: Int] = [:]
     ) {
-        (self.hasOwnDefinitions, self.policySlots) = (hasOwnDefinitions, policySlots)
         (
             self.rewritten, self.parsed, self.prefix, self.suffix, self.clientTypes, self.wantedTypes, self.session,
             self.volatileNames, self.datasetNames, self.tableNames, self.output, self.arrays, self.leaders
@@ -210,9 +206,6 @@ package struct Describer {
         if let short = AbridgedText(text.sql), let plan = try? executor.plan(short.sql, isAnew: true).plan { return plan }
         let parameters: QueryParameters? =
             rewritten.parameters.isEmpty && executor.profile?.accelerates == true ? [:] : nil
-        if parameters != nil, !hasOwnDefinitions, let plan = executor.genericPlan(describing: text.sql, policySlots) {
-            return plan
-        }
         do throws(LeibrixError) { return try executor.plan(text.sql, isAnew: true, parameters: parameters).plan } catch
         {
             throw text.located(error)

@@ -1,26 +1,24 @@
-// What the phases before the engine have made of statements, for all sessions of a database (ADR 0053).
+// What the phases before the engine have made of statements, for all sessions of a database (ADR 0052).
 package import Analyzer
 package import Base
 package import Caching
 package import Columnar
 internal import DuckDBKit
 internal import Platform
-internal import SQLSyntax
+package import SQLSyntax
 
 package final class StatementCache: MemoryHolder {
     package enum Phase: Int, CaseIterable, Sendable {
         case analyzed, described, prepared
-        /// By `LiftedText`.
+        /// A text with parameters in the place of its values, or the `TextShape` of a point plan.
         case lifted
-        /// By `TextShape.compared`.
-        case analyzedShape
+        /// By `TextShape`.
+        case history
         /// By `Fingerprint`: only the names and origins of a query's columns.
         case named
 
         /// In leibrix.memory.
-        fileprivate var name: String {
-            self == .lifted ? "without constants" : self == .analyzedShape ? "analyzed without constants" : "\(self)"
-        }
+        fileprivate var name: String { self == .lifted ? "without constants" : self == .history ? "shapes" : "\(self)" }
     }
 
     /// All that an entry depends on but definitions.
@@ -28,7 +26,7 @@ package final class StatementCache: MemoryHolder {
         package var phase: Phase
         @Bytewise package var sql: String
         let profile: ExecutionProfile
-        let clientTypes: [DataType?]
+        package var clientTypes: [DataType?]
         /// The sizes of lifted constants, or the client's numbers of a described text's parameters.
         package var numbers: [Int] = []
         package var wantedTypes: [Int: DataType] = [:]
@@ -38,6 +36,22 @@ package final class StatementCache: MemoryHolder {
             self.sql = sql
         }
 
+        /// Of the point plan for a shape, under the settings of a text's key.
+        package static func point(of shape: TextShape, _ text: Key) -> Key {
+            var key = Key(.lifted, shape.key, text.profile)
+            key.numbers = shape.literals.map(\.sizeClass)
+            return key
+        }
+
+        /// What varies does not depend on row policies, so all users with one search path share it.
+        package static func history(of shape: TextShape, _ text: Key) -> Key {
+            let own: ExecutionProfile = text.profile
+            let profile = ExecutionProfile(searchPath: own.searchPath, timeZone: "", dialect: own.dialect)
+            var key = Key(.history, shape.key, profile)
+            key.numbers = [own.accelerates ? 1 : 0]
+            return key
+        }
+
         /// The text tells nearly all apart, but for the same text under other policies.
         package func hash(into hasher: inout Hasher) {
             hasher.combine(sql)
@@ -45,7 +59,8 @@ package final class StatementCache: MemoryHolder {
         }
 
         fileprivate var bytes: Int {
-            let perByte: Int = phase == .described ? 3 : phase == .analyzed || phase == .named ? 8 : 16
+            let perByte: Int =
+                phase == .described || phase == .history ? 3 : phase == .analyzed || phase == .named ? 8 : 16
             return KeptStatements.bytes(ofText: sql, perByte: perByte, settings: profile.key)
         }
     }
@@ -61,11 +76,9 @@ package final class StatementCache: MemoryHolder {
     package enum Value: Sendable {
         case analysis(Analysis?)
         case description(Description)
-        case analyzedShape(AnalyzedShape)
+        case history(ShapeHistory)
         /// It asks nothing of its session.
         case statement(PreparedStatement)
-        /// A lifted text that was sent once.
-        case seen
         /// A lifted text whose constants have to stay.
         case unliftable
     }
@@ -80,7 +93,10 @@ package final class StatementCache: MemoryHolder {
             (self.value, self.versions, self.dependencies) = (value, versions, dependencies)
         }
 
-        func holds(at now: Versions) -> Bool { versions == now || dependencies?.hold == true }
+        /// A history only says what is worth trying.
+        var isLasting: Bool { if case .history = value { true } else { false } }
+
+        func holds(at now: Versions) -> Bool { versions == now || isLasting || dependencies?.hold == true }
     }
 
     private struct State {
@@ -108,15 +124,16 @@ package final class StatementCache: MemoryHolder {
     /// `versions` must have been read before it was made. `plan` is that of a prepared query.
     package func keep(_ value: Value, for key: Key, at versions: Versions, plan: EnginePlan? = nil) {
         let entry: Entry = Entry(value, versions, plan.flatMap(Self.dependencies))
-        let isOfShape: Bool = key.phase == .lifted || key.phase == .analyzedShape || key.phase == .named
+        let isOfShape: Bool = key.phase == .lifted || key.phase == .history || key.phase == .named
         var outdated: [Entry] = []
         state.withLock { state in
             guard versions.relations >= state.relations else { return }
             if exchange(&state.relations, with: versions.relations) < versions.relations {
                 // Nobody can ask for these again, and they would stay until they have filled the cache.
                 state.entries.removeAll { old in
-                    if old.dependencies == nil { outdated.append(old) }
-                    return old.dependencies == nil
+                    guard old.dependencies == nil, !old.isLasting else { return false }
+                    outdated.append(old)
+                    return true
                 }
             }
             guard key.bytes <= state.bytesMax else { return }

@@ -41,6 +41,12 @@ package final class ParsedQuery: Sendable {
         self.text = text
     }
 
+    /// A text with parameters, which the query log and the checks of answers count as the client's statement.
+    package init(_ lifted: ParsedQuery, standingFor original: ParsedQuery) {
+        (sql, text, statement, withLockingItems) = (lifted.sql, lifted.text, lifted.statement, lifted.withLockingItems)
+        (fingerprint, shape, shownText, analysis) = (original.fingerprint, original.shape, original.shownText, nil)
+    }
+
     private static func shown(_ sql: String, _ parsed: ParsedStatement, _ fingerprint: Fingerprint) -> String {
         switch parsed.statement {
         case .administration(.createUser), .administration(.alterUser), .show(.changes): fingerprint.text

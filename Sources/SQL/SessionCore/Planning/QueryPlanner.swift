@@ -61,8 +61,7 @@ package struct QueryPlanner: StatementWork {
             rewritten: rewritten, parsed: parsed, prefix: prefix, suffix: suffix, clientTypes: types,
             wantedTypes: parsed.analysis?.wantedTypes ?? [:], session: session,
             volatileNames: volatileNames, datasetNames: names, tableNames: context.names.tableNames,
-            output: isClients ? outputQuestion(parsed, range) : nil, hasOwnDefinitions: context.work.definitions != 0,
-            policySlots: context.derived.policySlots)
+            output: isClients ? outputQuestion(parsed, range) : nil)
         let profile = context.profile(for: scope)
         let versions: StatementCache.Versions = versions
         var key: StatementCache.Key = StatementCache.Key(

@@ -18,7 +18,7 @@ struct ReplicaGuard {
     func check(_ plan: StatementPlan) throws(LeibrixError) {
         switch plan {
         case .engine(let plan): if !changesOnlySettings(plan) { try checkQuery(plan) }
-        case .gathered(let plan, _): try check(plan)
+        case .gathered(let plan, _), .lifted(let plan, _): try check(plan)
         case .named(_, let arguments):
             let areConstant = arguments.allSatisfy {
                 $0.isPlain && $0.description.isCacheable && $0.description.relations.isEmpty

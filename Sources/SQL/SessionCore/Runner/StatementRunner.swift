@@ -104,8 +104,8 @@ extension StatementPlan {
     fileprivate var isQuery: Bool {
         switch self {
         case .engine: true
-        case .point(let point), .lifted(let point, _, _): if case .query = point.general { true } else { false }
-        case .gathered(let plan, _): plan.isQuery
+        case .point(let point): if case .query = point.general { true } else { false }
+        case .gathered(let plan, _), .lifted(let plan, _): plan.isQuery
         case .named(let statement, _): statement.sessionPlan?.isQuery == true
         default: false
         }

@@ -80,9 +80,9 @@ extension SQLSession {
                 try await run(try await renewedPlan(statement), parameters)
             }
         }
-        switch plan {
-        case .point(let point): return try step(point, parameters, shown: nil)
-        case .lifted(let point, let values, let sql): return try step(point, values, shown: sql)
+        let (inner, values, lifted): (StatementPlan, [Value], LiftedStatement?) = plan.unwrapped(parameters)
+        switch inner {
+        case .point(let point): return try step(point, values, shown: lifted?.original)
         case .local(let parsed):
             guard case .transaction(.begin(let modes, let isStart)) = parsed.statement else { break }
             try refuseInFailedBlock(parsed.statement)
@@ -93,7 +93,7 @@ extension SQLSession {
             if case .cursor = query.parsed.statement { break }
             plannedNanos = statement.takePlanningNanos()
             try enterTransaction(query.parsed)
-            return try beginQuery(query, parameters, tag: .rows(query.tag), isInner: false, isCursor: false)
+            return try beginQuery(query, values, tag: .rows(query.tag), isInner: false, isCursor: false, lifted)
         default: break
         }
         plannedNanos = statement.takePlanningNanos()
@@ -120,8 +120,9 @@ extension SQLSession {
     }
 
     func run(_ plan: StatementPlan, _ parameters: [Value]) async throws(LeibrixError) -> SQLExecution {
+        let (plan, parameters, lifted): (StatementPlan, [Value], LiftedStatement?) = plan.unwrapped(parameters)
         switch plan {
-        case .empty: return SQLExecution(tag: .fixed(""))
+        case .empty, .lifted: return SQLExecution(tag: .fixed(""))
         case .local(let parsed):
             try refuseInFailedBlock(parsed.statement)
             return try await performAudited(parsed)
@@ -130,13 +131,10 @@ extension SQLSession {
             if case .cursor(.declare(let name, _, let scroll, let hold, _)) = plan.parsed.statement {
                 return try await declare(plan, parameters, name, isScroll: scroll, isHold: hold)
             }
-            return try await query(plan, parameters, tag: .rows(plan.tag))
+            return try await query(plan, parameters, tag: .rows(plan.tag), lifted: lifted)
         case .point(let statement):
             try enterTransaction(statement.parsed)
-            return try await point(statement, parameters)
-        case .lifted(let statement, let values, let sql):
-            try enterTransaction(statement.parsed)
-            return try await point(statement, values, shown: sql)
+            return try await point(statement, parameters, shown: lifted?.original)
         case .gathered(let plan, let lists): return try await run(plan, lists.values(parameters))
         case .family(let plan):
             try enterTransaction(plan.parsed)
@@ -168,11 +166,12 @@ extension SQLSession {
 
     /// Runs a query: from the cache of exact results, or in one hop to the engine.
     package func query(
-        _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool = false, isCursor: Bool = false
+        _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool = false, isCursor: Bool = false,
+        lifted: LiftedStatement? = nil
     ) async throws(LeibrixError) -> SQLExecution {
         try await context.awaitCurrentDatasets(plan)
         let execution: SQLExecution =
-            try await beginQuery(plan, parameters, tag: tag, isInner: isInner, isCursor: isCursor).finished()
+            try await beginQuery(plan, parameters, tag: tag, isInner: isInner, isCursor: isCursor, lifted).finished()
         // The client gets the execution of the statement around it.
         if isInner || isCursor { noteForStatement(execution.takeNotices()) }
         return execution
@@ -180,13 +179,14 @@ extension SQLSession {
 
     /// A result that is cached under the query's text is returned at once.
     private func beginQuery(
-        _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool, isCursor: Bool
+        _ plan: EnginePlan, _ parameters: [Value], tag: SQLExecution.Tag, isInner: Bool, isCursor: Bool,
+        _ lifted: LiftedStatement?
     ) throws(LeibrixError) -> Step<SQLExecution> {
         let staleness = isInner || isCursor ? nil : staleness(of: plan.parsed, plan)
         let token = try beginReading(plan)
         let resolved = try resolve(plan.rewritten.references, parameters)
         let text = plan.text { resolved[$0] ?? "NULL" }
-        let record = isInner ? nil : begin(plan.parsed)
+        let record = isInner ? nil : begin(plan.parsed, shown: lifted?.original)
         let routed = routed(plan, text, parameters) { ($0.waitsForWholeResult, $0.staleness) = (!isCursor, staleness) }
         routed.findByText()
         if case .serve(let result) = routed.nextStep, plan.columns.areAlike(result.columns) {
@@ -208,7 +208,9 @@ extension SQLSession {
             if server.configuration.checksKeptPlans {
                 request.isTable = { [tables] in tables?.hasTable(schema: $0.schema, engineName: $0.name) == true }
             }
-            return try await runUncached(plan, request, routed, record, tag: tag, isCursor: isCursor)
+            do throws(LeibrixError) {
+                return try await runUncached(plan, request, routed, record, tag: tag, isCursor: isCursor)
+            } catch { throw lifted?.located(error, in: plan.parsed.sql) ?? error }
         }
     }
 
@@ -378,5 +380,16 @@ extension SQLSession {
         // A cancel request that came too late for this is for what follows.
         if control.isCancelled { if let outer { outer.stop(.cancelled) } else { status.withLock { $0.isCancelPending = true } } }
         return value
+    }
+}
+
+extension StatementPlan {
+    /// The plan that runs, and its parameters.
+    fileprivate func unwrapped(_ parameters: [Value]) -> (StatementPlan, [Value], LiftedStatement?) {
+        if case .lifted(let inner, let own) = self {
+            (inner, own.parameters(parameters), own)
+        } else {
+            (self, parameters, nil)
+        }
     }
 }

@@ -1,9 +1,8 @@
-// Statements that were seen before. A text as it was sent is looked up first; then the text without its constants, whose plan takes
-// them as parameters. Such a plan is made when a shape comes for the second time, and used only where an index answers and the columns are
-// those of the text as it was sent: numbers as PostgreSQL types them there, strings as the engine finds them wanted.
+// Statements that were seen before. A text as it was sent is looked up first, and then the text with parameters in the
+// place of its values (ADR 0052). That serves only if it has the columns of the text as it was sent.
 internal import Base
-internal import Columnar
-internal import SQLPlanning
+package import Columnar
+internal import DuckDBKit
 internal import SQLSyntax
 
 extension SQLSession {
@@ -13,9 +12,10 @@ extension SQLSession {
         let key: StatementCache.Key
         let versions: StatementCache.Versions
         var sharedKey: StatementCache.Key?
-        var shapeKey: StatementCache.Key?
-        var lifted: LiftedText?
-        var isSecond = false
+        /// nil if there is no point in planning a text with parameters.
+        var shape: TextShape?
+        var history: ShapeHistory?
+        var widths: TextShape.Widths?
     }
 
     /// nil in a failed block, and where the transaction's own definitions decide.
@@ -32,7 +32,7 @@ extension SQLSession {
             lookup.known = known.renewed(statement)
             return lookup
         }
-        lookup.sharedKey = keyWithoutPolicyValues(statement.sql, types)
+        lookup.sharedKey = withoutPolicyValues(key)
         if let shared = lookup.sharedKey,
             case .statement(let known)? = server.statements.find(shared, at: lookup.versions)?.value
         {
@@ -41,118 +41,147 @@ extension SQLSession {
             lookup.known = known.made(of: source).renewed(statement)
             return lookup
         }
-        guard types.isEmpty, server.tables != nil, let lifted = lifted(statement) else { return lookup }
-        var shapeKey = key
-        (shapeKey.phase, shapeKey.sql, shapeKey.numbers) = (.lifted, lifted.sql, lifted.literals.map(\.sizeClass))
-        lookup.shapeKey = shapeKey
-        lookup.lifted = lifted
-        switch server.statements.find(shapeKey, at: lookup.versions)?.value {
-        case .seen: lookup.isSecond = true
-        case .unliftable: lookup.shapeKey = nil
-        case .statement(let shape):
-            lookup.shapeKey = nil
-            guard case .point(let point)? = shape.sessionPlan, let values = Self.values(lifted.literals, shape.parameterTypes)
-            else { break }
-            server.counters.knownShapes.add()
-            let plan = SessionPlan(.lifted(point, values, sql: statement.sql), PlanSource(sql: statement.sql, clientTypes: [], basis: derived.basis))
-            lookup.known = PreparedStatement(
-                text: statement, parameterTypes: [], outcome: shape.outcome, object: plan, declaredParameters: [:])
-        default: break
-        }
+        lookup.shape = shape(of: statement)
+        findLifted(statement, &lookup)
         return lookup
     }
 
     /// A query for the engine gets its policies only as it runs, so the sessions of all customers share it.
-    private func keyWithoutPolicyValues(_ sql: String, _ types: [DataType?]) -> StatementCache.Key? {
-        derived.policySlots?.applied(to: derived.profile).map { .init(.prepared, sql, $0, clientTypes: types) }
+    private func withoutPolicyValues(_ key: StatementCache.Key) -> StatementCache.Key? {
+        derived.policySlots?.applied(to: derived.profile).map {
+            .init(key.phase, key.sql, $0, clientTypes: key.clientTypes)
+        }
     }
 
-    private func lifted(_ statement: StatementText) -> LiftedText? {
+    private func shape(of statement: StatementText) -> TextShape? {
         guard let split = recentQuery?.split,
             let place = split.statements.firstIndex(where: { $0.offset == statement.offset && $0.sql == statement.sql })
-        else { return nil }
-        return LiftedText(split.text, tokens: split.tokens[place])
+        else { return (try? SQLText(statement.sql)).flatMap { TextShape($0, tokens: 0..<$0.tokens.count - 1) } }
+        return TextShape(split.text, tokens: split.tokens[place])
     }
 
-    /// Keeps what was planned, and plans its shape too when that comes for the second time.
+    private func findLifted(_ statement: StatementText, _ lookup: inout CacheLookup) {
+        guard let shape = lookup.shape else { return }
+        // A point plan is found without writing its text.
+        if case .statement(let inner)? = server.statements.find(.point(of: shape, lookup.key), at: lookup.versions)?
+            .value
+        {
+            lookup.known = lifted(statement, lookup, inner, shape.literals, [], isForIndex: true)
+            lookup.shape = nil
+            return
+        }
+        guard
+            case .history(let history)? = server.statements.find(.history(of: shape, lookup.key), at: lookup.versions)?
+                .value
+        else { return }
+        (lookup.history, lookup.widths) = (history, history.widths(for: shape))
+        guard let widths = lookup.widths else { return }
+        let (text, key) = liftedText(shape, widths, history, lookup)
+        guard let found = server.statements.find(key, at: lookup.versions)?.value else { return }
+        if case .statement(let inner) = found {
+            let literals = text.sources.lazy.map(\.literal)
+            lookup.known = lifted(statement, lookup, inner, literals, widths, isForIndex: history.isForIndex)
+            history.noteUse()
+        }
+        lookup.shape = nil
+    }
+
+    private func liftedText(
+        _ shape: TextShape, _ widths: TextShape.Widths, _ history: ShapeHistory, _ lookup: CacheLookup
+    )
+        -> (TextShape.Parameterized, StatementCache.Key)
+    {
+        let text: TextShape.Parameterized = shape.parameterized(widths, castsDecimals: !history.isForIndex)
+        var key: StatementCache.Key = lookup.key
+        (key.phase, key.sql, key.clientTypes) = (.lifted, text.sql, shape.types(of: text, given: key.clientTypes))
+        guard history.isForIndex else { return (text, withoutPolicyValues(key) ?? key) }
+        key.numbers = text.sources.map(\.literal.sizeClass)
+        return (text, key)
+    }
+
+    private func lifted(
+        _ statement: StatementText, _ lookup: CacheLookup, _ inner: PreparedStatement,
+        _ literals: some Sequence<TextShape.Literal>, _ widths: TextShape.Widths, isForIndex: Bool
+    ) -> PreparedStatement? {
+        guard let plan = inner.sessionPlan,
+            let own = LiftedStatement(
+                statement.sql, literals, as: inner.parameterTypes, widths, isForIndex: isForIndex, zone: zone(for: plan)
+            ),
+            let types = own.clientTypes(planned: inner.parameterTypes, given: lookup.key.clientTypes)
+        else { return nil }
+        server.counters.knownShapes.add()
+        let source = PlanSource(sql: statement.sql, clientTypes: lookup.key.clientTypes, basis: derived.basis)
+        return PreparedStatement(
+            text: statement, parameterTypes: types, outcome: inner.outcome,
+            object: SessionPlan(.lifted(plan, own), source),
+            declaredParameters: [:])
+    }
+
+    private func zone(for plan: StatementPlan) -> LiftedStatement.Zone {
+        plan.hasDuckDBDialect && !derived.isUTC ? nil : derived.profile.timeZone
+    }
+
+    /// Keeps what was planned, and plans its text with parameters too once its shape has come back.
     func keep(_ prepared: PreparedStatement, _ lookup: CacheLookup) async {
         guard work.definitions == 0, planVersion == lookup.versions.tables, let plan = prepared.sessionPlan,
             plan.isForAll
         else { return }
-        // Constants are not worth keeping; their shape is.
-        let isWritten = if case .family(let own) = plan { own.reuse == .byShape } else { false }
-        guard let shapeKey = lookup.shapeKey, let lifted = lookup.lifted else {
-            return isWritten ? () : keep(text: prepared, lookup)
+        // The shape of a statement by key is worth keeping, and its constants are not.
+        let isKeptByShape: Bool = if case .family(let own) = plan { own.reuse == .byShape } else { false }
+        let shape: TextShape? = mayLift(prepared, plan) ? lookup.shape : nil
+        if !isKeptByShape, shape == nil || !plan.isForIndex || lookup.history != nil { keep(text: prepared, lookup) }
+        guard let shape else { return }
+        guard let history = lookup.history, history.isForIndex == plan.isForIndex else {
+            let history = ShapeHistory(shape, isForIndex: plan.isForIndex, liftsOperands: !plan.hasDuckDBDialect)
+            return server.statements.keep(.history(history), for: .history(of: shape, lookup.key), at: lookup.versions)
         }
-        guard plan.isForIndex else {
-            server.statements.keep(.unliftable, for: shapeKey, at: lookup.versions)
-            return keep(text: prepared, lookup)
+        guard let widths = lookup.widths, history.isForIndex || history.wantsPlan() else { return }
+        var (text, key): (TextShape.Parameterized, StatementCache.Key) = liftedText(shape, widths, history, lookup)
+        guard let inner = await planLifted(text.sql, key.clientTypes, like: prepared, plan) else {
+            return server.statements.keep(.unliftable, for: key, at: lookup.versions)
         }
-        let known: StatementCache.Value = lookup.isSecond ? await shape(lifted, like: prepared) ?? .unliftable : .seen
-        server.statements.keep(known, for: shapeKey, at: lookup.versions)
+        let misfits: [Int] = shape.misfits(of: text, inner.parameterTypes, zone: zone(for: plan))
+        guard misfits.isEmpty || history.isForIndex else { return history.fix(misfits) }
+        if history.isForIndex, text.sources.count == shape.slots.count,
+            !shape.slots.contains(where: { $0.isList || $0.isKey })
+        {
+            key = .point(of: shape, lookup.key)
+        }
+        server.statements.keep(.statement(inner), for: key, at: lookup.versions, plan: inner.enginePlan)
+    }
+
+    private func mayLift(_ prepared: PreparedStatement, _ plan: StatementPlan) -> Bool {
+        guard let query = prepared.enginePlan else { return plan.isForIndex && prepared.parameterTypes.isEmpty }
+        // Without acceleration a statement is the reference for the others.
+        return derived.profile.accelerates && !query.description.relations.isEmpty && !query.description.mayHaveEffects
+            && prepared.declaredParameters.isEmpty
     }
 
     private func keep(text prepared: PreparedStatement, _ lookup: CacheLookup) {
-        let plan: EnginePlan? = if case .engine(let plan)? = prepared.sessionPlan { plan } else { nil }
-        let key: StatementCache.Key? = plan == nil ? nil : lookup.sharedKey
-        server.statements.keep(.statement(prepared), for: key ?? lookup.key, at: lookup.versions, plan: plan)
+        let key: StatementCache.Key? = prepared.enginePlan == nil ? nil : lookup.sharedKey
+        server.statements.keep(
+            .statement(prepared), for: key ?? lookup.key, at: lookup.versions, plan: prepared.enginePlan)
     }
 
-    private func shape(_ lifted: LiftedText, like prepared: PreparedStatement) async -> StatementCache.Value? {
-        guard let parsed = try? server.parsed.parse(lifted.sql),
-            let shape = try? await plan(parsed, StatementText(sql: lifted.sql), lifted.literals.map(\.type)),
-            case .point? = shape.sessionPlan, shape.gives(prepared.outcome), Self.values(lifted.literals, shape.parameterTypes) != nil
+    private func planLifted(
+        _ sql: String, _ types: [DataType?], like prepared: PreparedStatement, _ plan: StatementPlan
+    )
+        async -> PreparedStatement?
+    {
+        guard var parsed = try? ParsedQuery(sql) else { return nil }
+        if let query = prepared.enginePlan { parsed = ParsedQuery(parsed, standingFor: query.parsed) }
+        guard let inner = try? await self.plan(parsed, StatementText(sql: sql), types), inner.gives(prepared.outcome)
         else { return nil }
-        return .statement(shape)
-    }
-
-    /// The constants as the parameters' values; nil where one is no plain value of its type.
-    private static func values(_ literals: [LiftedText.Literal], _ types: [DataType]) -> [Value]? {
-        guard literals.count == types.count else { return nil }
-        var values: [Value] = []
-        values.reserveCapacity(literals.count)
-        for (literal, type) in zip(literals, types) {
-            guard let value = literal.value(type) else { return nil }
-            values.append(value)
-        }
-        return values
+        if plan.isForIndex { return if case .point? = inner.sessionPlan { inner } else { nil } }
+        return inner.enginePlan != nil && inner.sessionPlan?.isForAll == true ? inner : nil
     }
 }
 
-extension LiftedText.Literal {
-    /// As PostgreSQL types the constant; nil for a string, whose type its place decides.
-    fileprivate var type: DataType? {
-        switch self {
-        case .integer(let number): Int32(exactly: number) != nil ? .integer : .bigInt
-        case .decimal(_, let digits, let scale): .decimal(width: max(digits, scale), scale: scale)
-        case .string: nil
-        }
-    }
-
-    /// Constants of one class have one type wherever they stand: the engine types whole numbers by their size.
-    fileprivate var sizeClass: Int {
-        switch self {
-        case .string: return 0
-        case .decimal(_, let digits, let scale): return 256 + Int(digits) * 32 + Int(scale)
-        case .integer(let number):
-            switch number.magnitude {
-            case 0..<128: return 1
-            case 128..<32_768: return 2
-            case 32_768..<2_147_483_648: return 3
-            default: return 4
-            }
-        }
-    }
-
-    fileprivate func value(_ type: DataType) -> Value? {
-        switch (self, type) {
-        case (.integer(let number), .integer): Int32(exactly: number).map { _ in .integer(number) }
-        case (.integer(let number), .bigInt): .integer(number)
-        case (.decimal(let number, _, let scale), .decimal(let width, let wanted)):
-            scale == wanted ? .decimal(Int128(number), width: width, scale: scale) : nil
-        case (.string(let text), _): literalValue(text, type)
-        default: nil
-        }
+extension StatementContext {
+    /// nil unless a text with parameters would serve this one.
+    package func liftedPlan(of sql: String, _ types: [DataType?]) -> StatementPlan? {
+        let plan: StatementPlan? = session.lookUpCached(StatementText(sql: sql), types)?.known?.sessionPlan
+        return if case .lifted? = plan { plan } else { nil }
     }
 }
 
@@ -166,11 +195,16 @@ extension StatementPlan {
         }
     }
 
+    fileprivate var hasDuckDBDialect: Bool {
+        if case .engine(let plan) = self { plan.parsed.analysis == nil } else { false }
+    }
+
     /// Whether any session may run it.
     var isForAll: Bool {
         switch self {
         case .point: true
         case .family(let plan): plan.reuse != .session
+        case .lifted(let plan, _): plan.isForAll
         case .engine(let plan):
             if case .query = plan.parsed.statement { plan.isPlain && plan.sourceNames.isEmpty } else { false }
         default: false
@@ -179,6 +213,8 @@ extension StatementPlan {
 }
 
 extension PreparedStatement {
+    fileprivate var enginePlan: EnginePlan? { if case .engine(let plan)? = sessionPlan { plan } else { nil } }
+
     fileprivate func renewed(_ text: StatementText) -> PreparedStatement {
         text.offset == self.text.offset ? self : renamed(text)
     }

@@ -110,10 +110,6 @@ extension SQLSession {
         switch parsed.statement {
         case .empty: return PreparedStatement(text: text, parameterTypes: [], outcome: .empty, plan: StatementPlan.empty)
         case .query(let head):
-            if let plan = try await context.planner.planOfKnownShape(parsed, types, tag: Self.tag(head)) {
-                return prepared(text, plan, plan.columns, .engine(plan))
-            }
-            let basis: StatementCache.Versions = context.planner.versions
             if let gathered = await gatheredPlan(parsed, text, types) { return gathered }
             if let packed = try await packedPlan(parsed, text, types) { return packed }
             if let point = PointPlanning(context).analyzedPoint(parsed, text, types) { return point }
@@ -121,7 +117,6 @@ extension SQLSession {
             if let point = PointPlanning(context).pointQuery(parsed, text, types, plan) {
                 return prepared(text, plan, plan.columns, .point(point))
             }
-            context.planner.keepShape(of: plan, types, asOf: basis)
             return prepared(text, plan, plan.columns, .engine(plan))
         case .prepared(.execute(let name, let arguments, _)):
             return try await executePlan(parsed, text, name, arguments)

@@ -19,8 +19,8 @@ extension StatementPlan {
         case .engine(let plan): plan.description.mayHaveEffects
         case .named(let inner, let arguments):
             inner.sessionPlan?.hasEffects != false || arguments.contains(where: \.description.mayHaveEffects)
-        case .point(let point), .lifted(let point, _, _): if case .change = point.general { true } else { false }
-        case .gathered(let plan, _): plan.hasEffects
+        case .point(let point): if case .change = point.general { true } else { false }
+        case .gathered(let plan, _), .lifted(let plan, _): plan.hasEffects
         case .local(let parsed): !parsed.onlyInspects
         case .family(let plan): !plan.parsed.onlyInspects
         }

@@ -1,6 +1,5 @@
 internal import Base
 internal import Catalog
-package import Columnar
 internal import SQLSyntax
 
 /// What a `PreparedStatement` holds for the session that runs it.
@@ -14,8 +13,8 @@ package enum StatementPlan: Sendable {
     case local(ParsedQuery)
     /// What an index answers.
     case point(PointStatement)
-    /// What an index answers, of a text whose constants are the values of its parameters.
-    case lifted(PointStatement, [Value], sql: String)
+    /// The point plan or the query of a text that has parameters in the place of the client's values.
+    indirect case lifted(StatementPlan, LiftedStatement)
     /// The plan of a text whose long lists are one parameter each.
     indirect case gathered(StatementPlan, GatheredLists)
     /// What a `StatementFamily` has planned.
@@ -27,8 +26,8 @@ package enum StatementPlan: Sendable {
         case .engine(let plan): plan.parsed.kind
         case .named(let statement, _): statement.kind
         case .local(let parsed): parsed.kind
-        case .point(let point), .lifted(let point, _, _): point.parsed.kind
-        case .gathered(let plan, _): plan.kind
+        case .point(let point): point.parsed.kind
+        case .gathered(let plan, _), .lifted(let plan, _): plan.kind
         case .family(let plan): plan.parsed.kind
         }
     }

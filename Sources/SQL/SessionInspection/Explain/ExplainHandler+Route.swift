@@ -9,9 +9,9 @@ extension ExplainHandler {
     static let routeFields: [DataType.Field] = [.init("property", .varchar), .init("value", .varchar)]
     static let routeColumns = routeFields.map { ResultColumn($0.name, $0.type) }
 
-    /// EXPLAIN ROUTE: who would answer, over what, and why.
-    func routeReport(_ plan: EnginePlan, _ parameters: [Value], isPoint: Bool) async throws(LeibrixError)
-        -> SQLExecution
+    /// EXPLAIN ROUTE: who would answer, over what, and why. `lifted` is what the query would run as.
+    func routeReport(_ plan: EnginePlan, _ parameters: [Value], isPoint: Bool, lifted: StatementPlan?)
+        async throws(LeibrixError) -> SQLExecution
     {
         let routed = try await context.dryRun(plan, parameters, isPoint: isPoint)
         let report = RouteReport(routed)
@@ -36,7 +36,11 @@ extension ExplainHandler {
         if case .fail(let refusal) = routed.nextStep { rows.append(("refused", refusal.error.message)) }
         rows += stages.enumerated().map { ("stage \($0 + 1)", $1) }
         rows += report.details(atMicros: context.server.clock.wallMicros())
-        if let reason = routed.planMiss, decision.route != .cache, !isSource { rows.append(("no kept plan", reason)) }
+        var miss: String? = routed.planMiss
+        if miss != nil, case .lifted(.engine(let inner), let own)? = lifted {
+            miss = try await context.dryRun(inner, own.parameters(parameters), isPoint: false).planMiss
+        }
+        if let miss, decision.route != .cache, !isSource { rows.append(("no kept plan", miss)) }
         if context.user.isAdministrator, context.profile.rowPolicies.isEmpty, let facts = routed.query {
             rows += context.server.engine.patchReport(of: facts)
         }

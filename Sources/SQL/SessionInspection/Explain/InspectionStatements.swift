@@ -23,7 +23,9 @@ package struct InspectionStatements: StatementFamily {
         case .explainRoute(let query):
             let plan = try await context.planner.enginePlan(parsed, types, range: query, tag: "EXPLAIN")
             let point = try await PointPlanning(context).explainedPoint(parsed, text, types, query)
-            return session.prepared(text, plan, ExplainHandler.routeColumns, .route(plan, isPoint: point != nil))
+            let lifted: StatementPlan? = context.liftedPlan(of: parsed.text.string(query), types)
+            return session.prepared(
+                text, plan, ExplainHandler.routeColumns, .route(plan, isPoint: point != nil, lifted: lifted))
         case .stream(.explainState(let query)):
             if let stream = try await StreamExplainHandler(context).explainedStream(parsed, text, query, .state) {
                 return stream
@@ -53,9 +55,9 @@ extension StatementPlan {
         }
     }
 
-    static func route(_ plan: EnginePlan, isPoint: Bool) -> StatementPlan {
+    static func route(_ plan: EnginePlan, isPoint: Bool, lifted: StatementPlan?) -> StatementPlan {
         .running(plan.parsed) { (session, parameters) async throws(LeibrixError) in
-            try await ExplainHandler(session.context).routeReport(plan, parameters, isPoint: isPoint)
+            try await ExplainHandler(session.context).routeReport(plan, parameters, isPoint: isPoint, lifted: lifted)
         }
     }
 

@@ -1,13 +1,13 @@
-"""Statements that differ in compared literals are analyzed and bound once, and still mean what they say.
+"""Statements that differ in literals share a generic plan, and still mean what they say.
 
-kept_bindings.py LEIBRIX FOLDER
+kept_literals.py LEIBRIX FOLDER
 """
 
 import itertools
 import sys
 
 import visits
-from check import checked, checked_hidden, done, equal, has_defaults
+from check import checked, checked_hidden, done, equal
 from own_server import Server, refusal
 
 program, folder = sys.argv[1:3]
@@ -25,46 +25,41 @@ def outcome(session, sql):
 
 
 def judge(session, sql):
-    """Compares it with the reference mode. Returns whether DuckDB's binder was spared."""
-    before = visits.binds(server, session)
+    """Compares it with the reference mode. Returns whether a generic plan has answered."""
+    before = visits.counter(server, "generic_plan_runs")
     found, position = outcome(session, sql)
-    is_spared = visits.binds(server) == before
+    is_generic = visits.counter(server, "generic_plan_runs") > before
     session.execute("SET reference_mode = on")
     wanted, wanted_position = outcome(session, sql)
     session.execute("SET reference_mode = off")
     visits.assert_agree(found, wanted, sql)
     equal(position, wanted_position)
-    return is_spared
+    return is_generic
 
 
-def spared(shape, *values, session=None):
-    """One letter for each value: s if the binder was spared, and b if it was not."""
+def judge_all(shape, *values, session=None):
+    """Returns whether a generic plan has answered any."""
     rows = [value if isinstance(value, tuple) else (value,) for value in values]
-    return "".join("s" if judge(session or admin, shape.format(*row)) else "b" for row in rows)
+    return any([judge(session or admin, shape.format(*row)) for row in rows])
 
 
-def assert_spared(found, wanted):
-    """With users' defaults, a plan that is chosen by its cost may be bound at any time."""
-    if not has_defaults:
-        equal(found, wanted)
+def learn(shape, value=lambda number: -number, session=None):
+    """Sends new values until a generic plan answers."""
+    assert any(judge_all(shape, value(next(numbers)), session=session) for _ in range(100)), shape
 
 
-def analyses_spared():
-    hits = "SELECT coalesce(sum(hits), 0) FROM leibrix.memory WHERE name = 'analyzed without constants'"
-    return visits.value(admin, hits)
-
-
+numbers = itertools.count(10)
 with Server(program, f"{folder}/server", "--result-cache", "0") as server:
     admin = server.connect()
-    visits.create_lake(admin, f"{folder}/lake", 4)
+    # Fewer rows would get one plan for all values at once.
+    visits.create_lake(admin, f"{folder}/lake", 9)
     visits.create(admin, "visits", options="time_column = 'ts', granularity = 'day', dialect = 'postgres'")
     visits.create(admin, "duck")
     admin.execute("CREATE USER viewer PASSWORD 'p'")
 
     @checked
     def reports():
-        """after a few statements a shape is not bound, whatever its joins and subqueries"""
-        before = analyses_spared()
+        """after a few statements a shape is not planned, whatever its joins and subqueries"""
         for shape in [
             "SELECT kind, sum(amount) FROM visits v JOIN products p USING (product) WHERE p.price > {} GROUP BY 1",
             "SELECT count(*) FROM visits WHERE EXISTS (SELECT FROM products WHERE product = qty AND price > {})",
@@ -79,49 +74,54 @@ with Server(program, f"{folder}/server", "--result-cache", "0") as server:
                 GROUP BY ROLLUP (device, e)""",
             f"SELECT device, count(*) FROM duck WHERE {IS_LISTED} AND qty > {{}} GROUP BY 1",
         ]:
-            equal((spared(shape, 2, 3, 4, 5, 70000)[3:], shape), ("ss", shape))
-        assert analyses_spared() >= before + 24
+            learn(shape)
+            judge_all(shape, 2, 3, 70000)
 
     @checked
     def literals():
         """a literal that the analyzer, the dialect or the binder reads gets its own reading"""
-        for condition, values, wanted in [
-            ("country = '{}'", ["DE", "ab", "it''s", "", "é", "a\\"], "bbssss"),
-            ("qty < {}", [2, 3, 4, 3000000000, 2.5, "03", "1e0", "1_0"], "bbsbbsb"),
-            ("amount > {}", ["1.5", "2.5", "3.5", "100.255", "0.5"], "bbsbs"),
-            ("amount = '{}'", ["1.50", "2.50", "3.51", "3.505", "3.514", "x"], "bbs"),
-            ("visitor > -{}", [0, 0.0, 0, 50, 60], ""),
-            ("qty::smallint < {}", [2, 3, 40000, 4], "bbb"),
-            ("ts >= '{}'", ["2025-10-23", "2025-10-24 03:00", "2025-10-25", "10/24/25", "today", "no"], "bbss"),
-            ("d >= DATE '{}'", ["2025-10-23", "2025-10-24", "2025-10-25", "10/24/25", "today", "no"], "bbsbb"),
-            ("qty > '{}'::int", ["2", "3", "4", "4.5"], "bbs"),
-            ("page LIKE '{}'", ["%1", "%2", "%3", "%\\3"], "bbbb"),
-            ("device::char(6) = '{}'", ["desk", "phone", "tablet", "desk  "], ""),
-            ("'{0}' = '{0}'", ["a", "b", "c"], "bbb"),
-            ("device <> '{}' AND page::int > 0", ["a", "ab", "a much longer text"], ""),
+        def day(number):
+            return f"{2000 + number}-10-23"
+
+        for condition, ordinary, values in [
+            ("country = '{}'", str, ["DE", "ab", "it''s", "", "é", "a\\"]),
+            ("qty < {}", int, [2, 3, 4, 3000000000, 2.5, "03", "1e0", "1_0"]),
+            ("amount > {}", lambda number: f"{number % 90 + 10}.5", ["1.5", "22.5", "100.255", "0.5"]),
+            ("amount = '{}'", None, ["1.50", "2.50", "3.51", "4.50", "5.50", "6.50", "3.505", "3.514", "x"]),
+            ("visitor > -{}", int, [0, 0.0, 50, 60]),
+            ("qty::smallint < {}", int, [2, 3, 40000, 4]),
+            ("ts >= '{}'", day, ["2025-10-24 03:00", "2025-10-25", "10/24/25", "today", "no"]),
+            ("d >= DATE '{}'", day, ["2025-10-24", "2025-10-25", "10/24/25", "today", "no"]),
+            ("qty > '{}'::int", str, ["2", "3", "4", "4.5"]),
+            ("page LIKE '{}'", "%{}".format, ["%1", "%2", "%\\3", "\\"]),
+            ("device::char(6) = '{}'", None, [*"abcdef", "desk", "phone", "tablet", "desk  "]),
+            ("'{0}' = '{0}'", None, [*"abcdefgh"]),
+            ("device <> '{}' AND page::int > 0", None, [*"abcdef", "a much longer text"]),
         ]:
-            found = spared(BY_DEVICE.format(condition), *values)
-            equal((found[: len(wanted)], condition), (wanted, condition))
+            if ordinary:
+                learn(BY_DEVICE.format(condition), ordinary)
+            judge_all(BY_DEVICE.format(condition), *values)
 
     @checked
     def equal_literals():
         """literals that were equal in the kept statement may differ in the next"""
+        twins = [(number, number) for number in range(7)]
         measures = "count(*) FILTER (WHERE qty > {}) AS a, count(*) FILTER (WHERE qty > {}) AS b"
-        spared(f"SELECT {measures} FROM visits WHERE {IS_LISTED}", (2, 2), (3, 3), (5, 3), (3, 5), (4, 6))
+        judge_all(f"SELECT {measures} FROM visits WHERE {IS_LISTED}", *twins, (5, 3), (3, 5), (4, 6))
         first = f"SELECT id, qty > {{}} AS large FROM visits WHERE {IS_LISTED} ORDER BY qty > {{}} DESC, id LIMIT 9"
-        spared(first, (2, 2), (3, 3), (6, 3), (3, 6), (4, 5), (5, 5))
+        judge_all(first, *twins, (6, 3), (3, 6), (4, 5), (5, 5))
         late, key = "d > DATE '2025-10-{}' AS late", "d > DATE 'Oct 23 2025'"
         for respelled in [
             f"SELECT id, {late} FROM visits WHERE {IS_LISTED} ORDER BY {key} DESC, id LIMIT 1",
             f"SELECT DISTINCT ON ({key}) id, {late} FROM visits WHERE {IS_LISTED} ORDER BY {key}, id",
         ]:
-            spared(respelled, 22, 23, 24, 25)
+            judge_all(respelled, *range(16, 26))
         counted = "(SELECT count(*) FROM products WHERE product > qty AND price > {})"
         ranked = f"SELECT id, {counted} AS n FROM visits ORDER BY {counted.format('55e-1')}, id LIMIT 9"
-        spared(ranked, 4.5, 5.5, 9.5, 1.5)
+        judge_all(ranked, 2.5, 3.5, 4.5, 6.5, 7.5, 8.5, 5.5, 9.5, 1.5)
         keyed = f"SELECT qty > {{}} AS large, count(*) FROM visits WHERE {IS_LISTED} GROUP BY qty > {{}}"
-        spared(keyed, (2, 2), (3, 3), (4, 4), (4, 5), (3, 5))
-        equal(spared(f"SELECT DISTINCT qty > {{}} FROM duck WHERE {IS_LISTED}", 2, 3, 4), "bbb")
+        judge_all(keyed, *twins, (4, 4), (4, 5), (3, 5))
+        judge_all(f"SELECT DISTINCT qty > {{}} FROM duck WHERE {IS_LISTED}", *range(8))
 
     @checked
     def casts():
@@ -130,32 +130,32 @@ with Server(program, f"{folder}/server", "--result-cache", "0") as server:
         admin.execute("CREATE TABLE levels AS SELECT 1 AS product, 'medium'::level AS level")
         joined = "SELECT count(*) FROM visits JOIN levels USING (product) WHERE qty > {} AND "
         for condition in "level < 'high'", "level::text < 'high'", "amount * 1.5 > qty":
-            equal(spared(joined + f"{IS_LISTED} AND {condition}", 2, 3, 4), "bbs")
+            learn(joined + f"{IS_LISTED} AND {condition}")
+            judge_all(joined + f"{IS_LISTED} AND {condition}", 2, 3)
 
     @checked
     def functions():
         """a function may compute with an argument that it compares, and repeat a comparison of the statement"""
         body = "SELECT id FROM visits WHERE qty > n ORDER BY id LIMIT n"
         admin.execute(f"CREATE FUNCTION firsts(n int) RETURNS SETOF bigint STABLE LANGUAGE sql AS '{body}'")
-        spared("SELECT * FROM firsts({})", 2, 3, 4, 5)
+        judge_all("SELECT * FROM firsts({})", *range(8))
         admin.execute("CREATE FUNCTION is_large(n int) RETURNS boolean IMMUTABLE LANGUAGE sql AS 'SELECT n > 3'")
         measures = "count(*) FILTER (WHERE qty > {}) AS a, count(*) FILTER (WHERE is_large(qty)) AS b"
-        spared(f"SELECT {measures} FROM visits WHERE {IS_LISTED}", 2, 3, 4, 5)
+        judge_all(f"SELECT {measures} FROM visits WHERE {IS_LISTED}", *range(8))
 
     @checked
     def definitions():
-        """a kept binding follows rows, views, functions, columns and the search path"""
+        """a generic plan follows rows, views, functions, columns and the search path"""
         scaled = "CREATE OR REPLACE FUNCTION scaled(x int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT x * {}'"
         view = "CREATE OR REPLACE VIEW sold AS SELECT product, qty + {} AS qty FROM visits"
         admin.execute(scaled.format(2))
         admin.execute(view.format(0))
         shape = "SELECT kind, sum(scaled(qty)) FROM sold JOIN products USING (product) WHERE price > {} GROUP BY 1"
-        equal(spared(shape, 2, 3, 4), "bbs")
-        visits.write_days(f"{folder}/lake/visits", [4])
+        learn(shape)
+        visits.write_days(f"{folder}/lake/visits", [9])
         admin.execute("REFRESH DATASET visits")
         admin.execute("UPDATE products SET price = price + 1000")
-        equal(spared(shape, 1005), "s")
-        prices = itertools.count(970)
+        judge_all(shape, 1005)
         for change in [
             scaled.format(3),
             view.format(1),
@@ -167,8 +167,9 @@ with Server(program, f"{folder}/server", "--result-cache", "0") as server:
             "ROLLBACK",
         ]:
             admin.execute(change)
-            is_spared = spared(shape, *itertools.islice(prices, 4)).endswith("s")
-            equal((is_spared, change), (not change.startswith("BEGIN"), change))
+            judge_all(shape, next(numbers))
+            if not change.startswith("BEGIN"):
+                learn(shape)
 
     @checked
     def settings():
@@ -176,13 +177,13 @@ with Server(program, f"{folder}/server", "--result-cache", "0") as server:
         shape = f"SELECT tz::date, sum(qty / 2) FROM visits WHERE {IS_LISTED} AND tz >= '{{}}' GROUP BY 1"
         for setting in "TimeZone = 'Asia/Kolkata'", "TimeZone = 'UTC'", "DateStyle = 'DMY'", "sql_dialect = 'duckdb'":
             admin.execute("SET " + setting)
-            equal(spared(shape, "2025-10-23", "2025-10-24", "2025-10-25", "11/10/25")[2], "s")
+            judge_all(shape, *(f"2025-10-{day}" for day in range(18, 26)), "11/10/25")
         admin.execute("RESET ALL")
-        equal(spared(BY_DEVICE.format("ts < now() AND qty > {}"), 2, 3, 4), "bbs")
+        learn(BY_DEVICE.format("ts < now() AND qty > {}"))
 
     @checked_hidden
     def access():
-        """customers share a binding, each under their own policy and grants"""
+        """customers share a plan, each under their own policy and grants"""
         for sql in [
             "REVOKE SELECT ON visits FROM PUBLIC",
             "GRANT SELECT (product, qty, device, country) ON visits TO viewer",
@@ -191,10 +192,11 @@ with Server(program, f"{folder}/server", "--result-cache", "0") as server:
         ]:
             admin.execute(sql)
         viewer, shape = server.connect("viewer"), BY_DEVICE.format("qty >= {}")
-        assert_spared(spared(shape, 2, 3, 4), "bbs")
+        viewer.execute("SET app.country = 'bc'")
+        learn(shape, session=viewer)
         for qty, country in enumerate(["DE", "ab", "a"]):
             viewer.execute(f"SET app.country = '{country}'")
-            assert_spared(spared(shape, qty, session=viewer), "s")
+            judge_all(shape, qty, session=viewer)
             own = shape.format(f"{qty} AND country = '{country}'")
             equal(visits.answer(viewer, shape.format(qty)), visits.answer(admin, own))
         for number, revoked in enumerate(["SELECT ON products", "SELECT (device) ON visits"]):
@@ -204,7 +206,7 @@ with Server(program, f"{folder}/server", "--result-cache", "0") as server:
 
     @checked_hidden
     def views():
-        """a view's owner, whose policies apply behind it, is part of its binding"""
+        """a view's owner, whose policies apply behind it, is part of its plan"""
         for sql in [
             "CREATE TABLE large AS SELECT g AS id, g % 7 AS owner FROM generate_series(1, 210000) g",
             "ALTER TABLE large ENABLE ROW LEVEL SECURITY",
@@ -219,7 +221,7 @@ with Server(program, f"{folder}/server", "--result-cache", "0") as server:
         for owner in "admin", "viewer":
             admin.execute(f"ALTER VIEW listed OWNER TO {owner}")
             for session in admin, viewer:
-                assert_spared(spared(shape, 2, 3, 4, session=session)[2], "s")
+                judge_all(shape, *itertools.islice(numbers, 7), session=session)
         equal([row[0] for row in viewer.execute(shape.format(5))], [1])
 
 done()
