@@ -45,7 +45,10 @@ struct StoredDefinitions: StatementWork {
         // The directory is made again only with a publication, and a new rollup causes none.
         let specs: [DatasetSpec] = named.compactMap { engine.definition(of: $0.name) }
         return engine.catalogNames.compactMap(engine.catalogWithSecrets).map { Definition($0) }
-            + specs.flatMap { spec in Definition.all(of: spec) { PolicyText($0, on: spec.qualifiedName, catalog).shown }
+            + specs.flatMap { spec in
+                Definition.all(of: spec) {
+                    PolicyText($0, on: spec.qualifiedName, catalog).shown(context.datasetDirectory)
+                }
             }
     }
 
@@ -56,16 +59,16 @@ struct StoredDefinitions: StatementWork {
             all.append(Definition(.schema, name: TableCatalog.publicSchema))
         }
         for var table in catalog.tables {
-            table.rowSecurity = table.rowSecurity.shown(catalog)
+            table.rowSecurity = table.rowSecurity.shown(catalog, bound.directory)
             all += Definition.all(of: table)
         }
         for var view in catalog.views {
-            view.rowSecurity = view.rowSecurity.shown(catalog)
+            view.rowSecurity = view.rowSecurity.shown(catalog, bound.directory)
             all += Definition.all(of: view, query: bound.definition(of: view))
         }
         all += catalog.sequences.map { Definition($0) } + catalog.functions.map { Definition(bound.shown($0)) }
         for object in context.server.streams?.namedObjects ?? [] {
-            all += Definition.all(of: object, catalog.hostViewSecurity[object.name]?.shown(catalog))
+            all += Definition.all(of: object, catalog.hostViewSecurity[object.name]?.shown(catalog, bound.directory))
         }
         return all.filter {
             !($0.kind == .schema ? $0.key.name : $0.key.schema).hasPrefix(TableCatalog.temporaryPrefix)
