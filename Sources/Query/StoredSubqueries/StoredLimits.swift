@@ -10,6 +10,8 @@ package struct StoredLimits: Sendable {
     package var patienceSeconds: Double = 30
     /// A build is expected to save so many times what its statements have spent without it, and must cost no more.
     package var gainFactor: Int = 8
+    /// A sample cannot pause, nor can one task of DuckDB's. A build that takes so much more without funds is stopped.
+    static let unpausedNanosMax: Int = 1_000_000_000
     static let sampledShare: Double = 0.02
     /// A small row group may take so many times the bytes for each row.
     static let sampleErrorFactor: Int = 2

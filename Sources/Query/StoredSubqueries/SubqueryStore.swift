@@ -231,11 +231,16 @@ package final class SubqueryStore: StoredRelations {
         let key = order.extraction.key
         var failure = BuildFailure(reason: "no connection could be opened")
         let began = Clock.system.monotonicNanos()
+        job.expect(nanos: order.estimatedNanos)
         state.withLock { $0.job = job }
         defer { state.withLock { $0.job = nil } }
-        // A paused build keeps the epochs of all datasets mapped.
-        let isOver: @Sendable (Int) -> Bool = { [self] _ in
-            state.withLock { $0.isClosed } || job.isOutOfFunds && !mayHoldEpochs()
+        let fundedNanos: Lock<Int> = Lock(0)
+        let isOver: @Sendable (Int) -> Bool = { [self] nanos in
+            let isOutOfFunds: Bool = job.isOutOfFunds
+            if !isOutOfFunds { fundedNanos.withLock { $0 = nanos } }
+            let failsToPause: Bool = nanos - fundedNanos.withLock { $0 } > StoredLimits.unpausedNanosMax
+            // A paused build keeps the epochs of all datasets mapped.
+            return state.withLock { $0.isClosed } || isOutOfFunds && (failsToPause || !mayHoldEpochs())
         }
         let run: BackgroundRunner.Run<BuiltRows> = runner.run(job, over: nil, isOver: isOver) { connection in
             do throws(BuildFailure) { return try build(order, on: connection, job) } catch { failure = error }

@@ -1,9 +1,10 @@
 import Base
 import DuckDBKit
 import Platform
-import Scheduling
 import Testing
 import Waiting
+
+@testable import Scheduling
 
 @Suite final class BackgroundRunnerTests: Sendable {
     private let database: Database
@@ -87,7 +88,9 @@ import Waiting
 
     @Test func aBuildThatOverrunsIsPausedInsideItsStatementAndThenEnds() throws {
         runner.account.charge(10_000_000_000, to: LearningItem(.rollup))
+        let started = Lock<BackgroundJob?>(nil)
         runner.submit(.storedSubquery, learning: LearningItem(.storedSubquery)) { [self] job in
+            started.withLock { $0 = job }
             job.expect(nanos: 1)
             let isOver: @Sendable (Int) -> Bool = { _ in false }
             let run = runner.run(job, over: nil, isOver: isOver) { connection -> Bool? in
@@ -98,8 +101,8 @@ import Waiting
             }
             events.withLock { $0.append(run.result == true ? "complete" : "stopped") }
         }
-        try eventually { runner.scheduler.counts == (0, 0, 1) }
-        #expect(events.withLock { $0.isEmpty })
+        try eventually { started.withLock { $0 }?.isPaused == true }
+        #expect(runner.scheduler.counts == (0, 0, 1) && events.withLock { $0.isEmpty })
         runner.account.deposit(statementNanos: 1_000_000_000_000)
         #expect(try firstEvents(1) == ["complete"])
     }
