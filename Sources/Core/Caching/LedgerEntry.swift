@@ -8,12 +8,14 @@ package struct LedgerEntry: Sendable, Equatable {
         case blockBounds = "block bounds"
         case virtualColumn = "virtual column"
         case storedSubquery = "stored subquery"
+        case sharedPart = "shared part"
+        case freeBlock = "free block"
 
         /// The setting that it counts against, or "process" for what has a limit of its own.
         var budget: String {
             switch self {
-            case .result, .joinIndex, .joinExtract: "memory"
-            case .plan, .statement: "process"
+            case .result, .joinIndex, .joinExtract, .sharedPart: "memory"
+            case .plan, .statement, .freeBlock: "process"
             case .partial, .rollup, .index, .selection, .valueNumbers, .blockBounds, .virtualColumn, .storedSubquery:
                 "dataset_memory"
             }

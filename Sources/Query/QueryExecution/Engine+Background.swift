@@ -88,7 +88,8 @@ final class ScheduledEngine: ScheduledDatabase {
         ledger.tidy(MemoryLedger.Database(memoryBytes: monitor.memoryLimitBytes) { monitor.isPublished($0) })
         let keeper: RecipeKeeper? = recipes.withLock { $0 }
         keeper?.tick()
-        return executors.hasSurplus ? 0 : keeper?.nextTickMS
+        let hasSharedParts: Bool = !monitor.expireSharedParts().isEmpty
+        return executors.hasSurplus || hasSharedParts ? 0 : keeper?.nextTickMS
     }
 }
 

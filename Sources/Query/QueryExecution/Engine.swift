@@ -91,6 +91,7 @@ package final class Engine: Sendable {
         genericPlans = metrics.counter("leibrix_generic_plans_total", "Attempts to make a generic plan.")
         scheduled = ScheduledEngine(background, admission: admission, ledger: ledger, executors: executors)
         ledger.register(JoinCaches(monitor: background.monitor))
+        ledger.register(SharedPartCaches(monitor: background.monitor))
         if let subqueries { ledger.register(subqueries) }
         if let accelerator { ledger.register(DerivedData(accelerator, tenant: background.tenant)) }
         ledger.register(PlanCaches(executors: executors))

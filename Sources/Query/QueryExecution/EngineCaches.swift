@@ -27,6 +27,22 @@ struct JoinCaches: MemoryHolder {
     }
 }
 
+/// The parts that the tiles of a page share, and the freed memory of their plans. The engine lets both expire.
+struct SharedPartCaches: MemoryHolder {
+    let monitor: Connection
+
+    var ledgerEntries: [LedgerEntry] {
+        let parts: SharedParts = monitor.expireSharedParts()
+        return [
+            LedgerEntry(.sharedPart, bytes: parts.bytes, entries: parts.entries, hits: parts.hits),
+            LedgerEntry(.freeBlock, bytes: parts.freeBytes),
+        ].filter { $0.bytes > 0 }
+    }
+
+    /// A part does not tell which relations it comes from.
+    func discard(derivedFrom relations: [MemoryLedger.Relation]) { monitor.expireSharedParts(all: true) }
+}
+
 /// The plans that all executors keep.
 struct PlanCaches: MemoryHolder {
     let executors: ExecutorPool

@@ -35,6 +35,8 @@ enum KernelLimits {
     static let directGroupsMin: Int = 4_096
     /// An array by a key's id spares hashing if there are at most so many ids for each row, and rows for each id.
     static let anchorRatio: Int = 16
+    /// So many groups of one such id are searched one by one.
+    static let chainedGroupsMax: Int = 12
     /// Distinct values are counted in bitmaps of at most so many bits: for one worker, and for each row.
     static let distinctBitsMax: Int = 1 << 28
     static let distinctBitsPerRow: Int = 128
@@ -59,6 +61,11 @@ enum KernelLimits {
     /// Texts of this mean length get stored ids only if each occurs so often.
     static let longTextBytes: Int = 96
     static let longTextRepeatsMin: Int = 8
+    /// A dictionary keeps its translations into so many others.
+    static let translationsMax: Int = 8
+    /// A dictionary may have so many values of other columns: in all, or for each of its own.
+    static let borrowedIdsMin: Int = 1 << 20
+    static let borrowedIdsRatio: Int = 4
     /// No statement notices the building of so many ids, or of an index of so many rows. More can be left to a warm-up.
     static let freeIdsMax: Int = 32_768
     static let freeIndexRowsMax: Int = 250_000

@@ -10,6 +10,7 @@
 #include "lbx_adbc.h"
 #include "lbx_dialect.h"
 #include "lbx_generic.h"
+#include "lbx_id_plans.h"
 #include "lbx_indexes.h"
 #include "lbx_invariant.h"
 #include "lbx_lakes.h"

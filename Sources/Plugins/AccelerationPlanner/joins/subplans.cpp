@@ -2,7 +2,9 @@
 //
 // For the optimizer the collectors are the input of the source, as a table function may have one. Afterwards they
 // become a WITH item around it that nothing reads: DuckDB finishes that first, and runs the source on all threads.
+#include "Plugins/AccelerationRuntime/id_plans/id_plan.hpp"
 #include "Plugins/AccelerationBasics/terms/aggregate.hpp"
+#include "collectors.hpp"
 #include "join_tree.hpp"
 
 #include "duckdb/common/serializer/deserializer.hpp"
@@ -130,16 +132,20 @@ void DerivedInputs::Attach(JoinSearch &search, EpochAggregate &aggregate, Logica
 			search.removed.push_back(std::move(plan));
 		}
 	}
-	if (inputs.empty()) {
+	AttachCollectors(binder, std::move(inputs), aggregate.estimated_rows, source);
+}
+
+void AttachCollectors(Binder &binder, vector<LogicalPlan> collectors, idx_t rows, LogicalOperator &source) {
+	if (collectors.empty()) {
 		return;
 	}
-	inputs.push_back(MakeEstimate(binder, aggregate.estimated_rows));
+	collectors.push_back(MakeEstimate(binder, rows));
 	source.AddChild(
-		make_uniq<LogicalSetOperation>(binder.GenerateTableIndex(), 1, std::move(inputs), Op::LOGICAL_UNION, true));
+		make_uniq<LogicalSetOperation>(binder.GenerateTableIndex(), 1, std::move(collectors), Op::LOGICAL_UNION, true));
 }
 
 bool RunDerivedInputsFirst(Binder &binder, LogicalPlan &plan) {
-	if (!IsSource(*plan) || plan->children.empty()) {
+	if (!(IsSource(*plan) || ids::IsIdSource(*plan)) || plan->children.empty()) {
 		return false;
 	}
 	auto inputs = std::move(plan->children[0]);

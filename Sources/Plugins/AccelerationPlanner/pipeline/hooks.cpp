@@ -1,5 +1,6 @@
 // Where DuckDB calls the planner: after its binder, before its optimizer, and after that. Each hook gathers facts, and
 // runs the phases that the statement qualifies for.
+#include "Plugins/AccelerationRuntime/id_plans/id_plan.hpp"
 #include "Plugins/AccelerationRuntime/operators/operators.hpp"
 #include "Plugins/AccelerationRuntime/reruns/reruns.hpp"
 #include "Plugins/AccelerationRuntime/stages/parts.hpp"
@@ -12,6 +13,7 @@
 #include "Plugins/DuckDBScan/invariant.hpp"
 #include "rewrites.hpp"
 
+#include "duckdb/parser/parsed_data/create_table_function_info.hpp"
 #include "duckdb/planner/planner_extension.hpp"
 
 namespace lbx {
@@ -198,7 +200,10 @@ static const bool is_stage_matching_linked = (match_stage = MatchStage);
 using namespace lbx;
 
 char *lbx_facts_install(duckdb_connection connection) {
-	return InTransaction(connection, [](ClientContext &context, Catalog &) {
+	return InTransaction(connection, [](ClientContext &context, Catalog &catalog) {
+		CreateTableFunctionInfo id_source(ids::IdSourceFunction());
+		id_source.on_conflict = OnCreateConflict::IGNORE_ON_CONFLICT;
+		catalog.CreateTableFunction(context, id_source);
 		MarkClockFunctions(context);
 		InstallSlotFunctions(context);
 		PlannerExtension planner;

@@ -1,4 +1,5 @@
 // Finds the aggregates of a plan, and has each rewritten in the first way that is admitted (rewrite.hpp).
+#include "../id_plans/placement.hpp"
 #include "Plugins/DuckDBPostgres/dialect.hpp"
 #include "Plugins/DuckDBPostgres/passes/row_policies.hpp"
 #include "../narrow/key_sets.hpp"
@@ -92,6 +93,8 @@ public:
 	void Run() {
 		auto &plan = search.root;
 		FindNarrowedScans();
+		ids::Placement id_plans(search, state, reach);
+		id_plans.Place();
 		Match(*plan, nullptr, {});
 		Rank(plan);
 		PlanTimeOrder(search, state, plan);
@@ -100,6 +103,7 @@ public:
 		if (!replacer.replacement_bindings.empty()) {
 			replacer.VisitOperator(*plan);
 		}
+		id_plans.CollectInputs();
 		obstacles.Report(optimizer.context, *plan, *state.facts);
 	}
 

@@ -1,3 +1,4 @@
+#include "../id_plans/placement.hpp"
 #include "rewrites.hpp"
 #include "optimizer_runs.hpp"
 #include "../narrow/key_sets.hpp"
@@ -175,7 +176,10 @@ constexpr Rewrite REWRITES[] = {
      "`sum` and `avg` of intervals are computed from the sums of their months, days and microseconds."},
 	// One walk from the scans upwards chooses them, since each may read the result of another.
 	{Phase::MATCHED, STEP, "aggregates and rankings", MatchFastPaths, KEEPS,
-     "Chooses among the ten fast paths that follow."},
+     "Chooses among the eleven fast paths that follow."},
+	{Phase::MATCHED, FAST_PATH, ids::ID_PLAN, nullptr, KEEPS,
+     "Joins, groups, windows and lists by a key with many values pass its ids to each other, and the tiles of a page "
+     "share their results for two seconds."},
 	{Phase::MATCHED, FAST_PATH, parts::EPOCH_AGGREGATE, nullptr, KEEPS,
      "An aggregate is computed for each epoch and merged, so that partials and rollups can serve it."},
 	{Phase::MATCHED, FAST_PATH, parts::JOIN_INDEX, nullptr, KEEPS, "A to-one join becomes a lookup by the fact's key."},

@@ -53,12 +53,42 @@ bool ReadAggregate(const BoundWindowExpression &call, Output &output) {
 	}
 	auto &input = output.value->return_type;
 	output.kind = name == "sum" ? Output::SUM : name == "min" ? Output::MIN : Output::MAX;
-	return name == "sum" ? input.IsNumeric() && KindOf(output.type) == LBX_VALUE_WIDE
+	// PostgreSQL sums 32-bit integers in 64 bits, which so few rows cannot overflow.
+	bool is_narrow =
+		input.IsIntegral() && GetTypeIdSize(input.InternalType()) <= 4 && output.type == LogicalType::BIGINT;
+	return name == "sum" ? is_narrow || (input.IsNumeric() && KindOf(output.type) == LBX_VALUE_WIDE)
 	                     : (name == "min" || name == "max") && input == output.type && EqualsByBytes(input);
 }
 
-// Nothing for a call that needs more than the positions of a partition's rows, or a sum or extreme of integers.
-std::optional<Output> OutputOf(ClientContext &context, const BoundWindowExpression &call) {
+// Adds its calls. False unless the order of its leading call serves them all.
+bool ReadWindow(ClientContext &context, LogicalOperator &window, Ordering &ordering) {
+	auto &leader = LeadingCall(context, window);
+	for (auto &expression : window.expressions) {
+		auto &call = expression->Cast<BoundWindowExpression>();
+		if (!FollowsOrderOf(context, call, leader)) {
+			return false;
+		}
+		ordering.outputs.push_back(*WindowOutputOf(context, call));
+	}
+	return true;
+}
+
+// The bindings by which no two of DISTINCT ON's rows are equal; none if a key is not among its columns.
+vector<ColumnBinding> KeyOf(const Ranking &ranking, const vector<ColumnBinding> &before, idx_t table) {
+	vector<ColumnBinding> key;
+	for (auto part : ranking.partition) {
+		auto found = ColumnOf(*part) ? std::find(before.begin(), before.end(), ColumnOf(*part)->binding) : before.end();
+		if (found == before.end()) {
+			return {};
+		}
+		key.emplace_back(table, found - before.begin());
+	}
+	return key;
+}
+
+} // namespace
+
+std::optional<Output> WindowOutputOf(ClientContext &context, const BoundWindowExpression &call) {
 	static const std::map<ExpressionType, Output::Kind> kinds{
 		{ExpressionType::WINDOW_ROW_NUMBER, Output::ROW_NUMBER}, {ExpressionType::WINDOW_RANK, Output::RANK},
 		{ExpressionType::WINDOW_RANK_DENSE, Output::DENSE_RANK}, {ExpressionType::WINDOW_LAG, Output::SHIFTED},
@@ -80,38 +110,10 @@ std::optional<Output> OutputOf(ClientContext &context, const BoundWindowExpressi
 	return fits ? std::optional(std::move(output)) : std::nullopt;
 }
 
-// Adds its calls. False unless the order of its leading call serves them all.
-bool ReadWindow(ClientContext &context, LogicalOperator &window, Ordering &ordering) {
-	auto &leader = LeadingCall(context, window);
-	for (auto &expression : window.expressions) {
-		auto &call = expression->Cast<BoundWindowExpression>();
-		if (!FollowsOrderOf(context, call, leader)) {
-			return false;
-		}
-		ordering.outputs.push_back(*OutputOf(context, call));
-	}
-	return true;
-}
-
-// The bindings by which no two of DISTINCT ON's rows are equal; none if a key is not among its columns.
-vector<ColumnBinding> KeyOf(const Ranking &ranking, const vector<ColumnBinding> &before, idx_t table) {
-	vector<ColumnBinding> key;
-	for (auto part : ranking.partition) {
-		auto found = ColumnOf(*part) ? std::find(before.begin(), before.end(), ColumnOf(*part)->binding) : before.end();
-		if (found == before.end()) {
-			return {};
-		}
-		key.emplace_back(table, found - before.begin());
-	}
-	return key;
-}
-
-} // namespace
-
 const BoundWindowExpression &LeadingCall(ClientContext &context, const LogicalOperator &window) {
 	auto merit = [&](const Bound &expression) {
 		auto &call = expression->Cast<BoundWindowExpression>();
-		return std::tuple(OutputOf(context, call).has_value(), !call.partitions.empty(), !call.orders.empty());
+		return std::tuple(WindowOutputOf(context, call).has_value(), !call.partitions.empty(), !call.orders.empty());
 	};
 	auto is_worse = [&](auto &a, auto &b) { return merit(a) < merit(b); };
 	auto &calls = window.expressions;
@@ -119,7 +121,7 @@ const BoundWindowExpression &LeadingCall(ClientContext &context, const LogicalOp
 }
 
 bool FollowsOrderOf(ClientContext &context, const BoundWindowExpression &call, const BoundWindowExpression &leader) {
-	auto output = OutputOf(context, call);
+	auto output = WindowOutputOf(context, call);
 	// DuckDB only tests that each key of one is among those of the other, which holds for `a, a` and `a, b`.
 	if (!output || !call.PartitionsAreEquivalent(leader) || !leader.PartitionsAreEquivalent(call)) {
 		return false;
@@ -188,7 +190,7 @@ Obstacle OrderedPlan::AddTerms(vector<Bound> filters, vector<Bound> values, idx_
 	auto &ordering = *aggregate->ordering;
 	if (!aggregate->derived_input.IsValid()) {
 		aggregate->Reads(*scan);
-		if (auto reason = AdmitRows(state, *aggregate, *rows); reason) {
+		if (auto reason = needs_admission ? AdmitRows(state, *aggregate, *rows) : Obstacle(); reason) {
 			return reason;
 		}
 	}

@@ -2,6 +2,7 @@
 #pragma once
 #include "../joins/join_tree.hpp"
 #include "../normal_form/rules.hpp"
+#include "Plugins/AccelerationBasics/terms/ordering.hpp"
 
 namespace lbx {
 
@@ -22,6 +23,9 @@ void PlanTimeOrder(JoinSearch &search, FactsState &state, LogicalPlan &plan);
 const duckdb::BoundWindowExpression &LeadingCall(ClientContext &context, const duckdb::LogicalOperator &window);
 bool FollowsOrderOf(ClientContext &context, const duckdb::BoundWindowExpression &call,
                     const duckdb::BoundWindowExpression &leader);
+
+// Nothing for a call that needs more than the positions of a partition's rows, or a sum or extreme of integers.
+std::optional<Ordering::Output> WindowOutputOf(ClientContext &context, const duckdb::BoundWindowExpression &call);
 
 // These return why they have changed nothing.
 
@@ -52,6 +56,8 @@ public:
 	LogicalPlan Source(idx_t source_table);
 
 	const shared_ptr<EpochAggregate> aggregate;
+	// Otherwise the relation may be of any size.
+	bool needs_admission = true;
 };
 
 // limits.cpp

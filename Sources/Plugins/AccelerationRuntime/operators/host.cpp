@@ -2,7 +2,7 @@
 // passes through Swift: a call that fails keeps it and returns false, and it is thrown again at the end.
 #include "Plugins/DuckDBScan/rerun.hpp"
 #include "Plugins/AccelerationBasics/plan/long_lists.hpp"
-#include "operators.hpp"
+#include "kernel_services.hpp"
 #include "Plugins/AccelerationBasics/terms/documents.hpp"
 
 #include "duckdb/parallel/task_executor.hpp"
@@ -116,37 +116,12 @@ void CopyWidened(const UnifiedVectorFormat &format, idx_t count, void *values) {
 	}
 }
 
-void CopyValues(const UnifiedVectorFormat &format, PhysicalType type, idx_t count, const bool *nulls, void *values) {
-	switch (type) {
-	case PhysicalType::BOOL:
-	case PhysicalType::INT8:
-		return CopyWidened<int8_t, int64_t>(format, count, values);
-	case PhysicalType::INT16:
-		return CopyWidened<int16_t, int64_t>(format, count, values);
-	case PhysicalType::INT32:
-		return CopyWidened<int32_t, int64_t>(format, count, values);
-	case PhysicalType::INT128:
-		return CopyWidened<hugeint_t, hugeint_t>(format, count, values);
-	case PhysicalType::FLOAT:
-		return CopyWidened<float, double>(format, count, values);
-	case PhysicalType::VARCHAR:
-		for (idx_t row = 0; row < count; row++) {
-			auto &text = reinterpret_cast<const string_t *>(format.data)[format.sel->get_index(row)];
-			auto address = reinterpret_cast<uint64_t>(nulls[row] ? "" : text.GetData());
-			static_cast<lbx_kernel_value *>(values)[row] = {address, nulls[row] ? 0 : text.GetSize()};
-		}
-		return;
-	default:
-		return CopyWidened<int64_t, int64_t>(format, count, values);
-	}
-}
-
 template <class STORED, class WIDE>
 void CopyNarrowed(const void *values, idx_t count, Vector &result) {
 	std::copy_n(static_cast<const WIDE *>(values), count, reinterpret_cast<STORED *>(FlatVector::GetData(result)));
 }
 
-// The inverse of CopyValues. Texts are copied, since the expression that made them may run again meanwhile.
+// The inverse of CopyKernelValues. Texts are copied, since the expression that made them may run again meanwhile.
 void ReadArgument(const lbx_kernel_argument &argument, idx_t count, Vector &result) {
 	for (idx_t row = 0; argument.nulls && row < count; row++) {
 		if (argument.nulls[row]) {
@@ -208,6 +183,14 @@ public:
 		std::tie(places, marks) = std::tuple(std::move(ordered_places), std::move(ordered_marks));
 	}
 
+	void Select(const SelectionVisitor &visit) {
+		for (idx_t group = 0; group < dataset->GroupCount(); group++) {
+			AddScan(group, 0, aggregate.range);
+		}
+		visit_selection = visit;
+		Send(false, {});
+	}
+
 	FoundRows LookUp(const vector<idx_t> &wanted) {
 		for (auto group : wanted) {
 			if (!dataset->IsAbsent(group)) {
@@ -233,6 +216,7 @@ private:
 		                           plan.filters.size(), keys.size(),          plan.measures.size()};
 		auto expressions = Expressions();
 		std::tie(request.expressions, request.expression_count) = std::tuple(expressions.data(), expressions.size());
+		request.measure_count = visit_selection ? 0 : request.measure_count;
 		request.dataset_rows = dataset->RowCount();
 		request.time_column = plan.time_column;
 		request.filter_signature = plan.filter_signature.c_str();
@@ -347,33 +331,11 @@ private:
 		        is_warm_up};
 	}
 
-	bool DeferBuild() {
-		auto state = FactsState::Of(context);
-		return state && state->defers_kernel_builds && (state->has_deferred_kernel_builds = true);
-	}
+	bool DeferBuild() { return DeferKernelBuild(context); }
 
-	// This thread takes the tasks that no other has begun, so busy threads delay nothing.
 	bool Parallel(size_t count, size_t wanted, bool (*task)(void *, size_t, size_t), void *argument) {
-		std::atomic<size_t> next{0};
-		std::atomic<bool> has_failed{false};
-		BusyWorkers busy;
-		auto work = [&](size_t worker) {
-			busy.Begin();
-			for (size_t index; !has_failed && (index = next++) < count;) {
-				if (!task(argument, index, worker)) {
-					has_failed = true;
-				}
-			}
-			busy.End();
-		};
-		TaskExecutor executor(context);
-		for (size_t worker = 1; worker < MinValue(wanted, count); worker++) {
-			executor.ScheduleTask(make_uniq<WorkerTask>(executor, std::bind(work, worker)));
-		}
-		work(0);
-		busy.Wait();
-		executor.WorkOnTasks();
-		return !has_failed;
+		return RunInParallel(context, count, wanted,
+		                     [&](size_t index, size_t worker) { return task(argument, index, worker); });
 	}
 
 	bool Enter(size_t scan, size_t rows) {
@@ -458,7 +420,7 @@ private:
 			nulls[row] = !format.validity.RowIsValid(format.sel->get_index(row));
 		}
 		if (computed.kind != LBX_VALUE_OPAQUE) {
-			CopyValues(format, SignedForm(result.GetType()), count, nulls, values);
+			CopyKernelValues(format, SignedForm(result.GetType()), count, nulls, values);
 		}
 		for (idx_t row = 0; computed.bucket > 0 && row < count; row++) {
 			integers[row] = BucketOf(integers[row], computed.bucket);
@@ -467,6 +429,14 @@ private:
 	}
 
 	bool Emit(int64_t step, size_t count, const lbx_kernel_result *columns) {
+		if (step == LBX_EMITS_HASHED_KEYS) {
+			HashedKeys::Of(context).count += count;
+			return true;
+		}
+		if (visit_selection) {
+			visit_selection(groups[step], reinterpret_cast<const uint64_t *>(columns->values->low), count);
+			return true;
+		}
 		if (aggregate.ordering) {
 			auto rows = reinterpret_cast<const lbx_kernel_row *>(columns->values->low);
 			ordered_places.resize(columns->values->high / sizeof(*rows));
@@ -520,9 +490,70 @@ private:
 	std::vector<std::atomic<bool>> are_verified;
 	std::vector<uint32_t> ordered_places;
 	std::vector<uint8_t> ordered_marks;
+	SelectionVisitor visit_selection;
 };
 
 } // namespace
+
+void CopyKernelValues(const UnifiedVectorFormat &format, PhysicalType type, idx_t count, const bool *nulls,
+                      void *values) {
+	switch (type) {
+	case PhysicalType::BOOL:
+	case PhysicalType::INT8:
+		return CopyWidened<int8_t, int64_t>(format, count, values);
+	case PhysicalType::INT16:
+		return CopyWidened<int16_t, int64_t>(format, count, values);
+	case PhysicalType::INT32:
+		return CopyWidened<int32_t, int64_t>(format, count, values);
+	case PhysicalType::INT128:
+		return CopyWidened<hugeint_t, hugeint_t>(format, count, values);
+	case PhysicalType::FLOAT:
+		return CopyWidened<float, double>(format, count, values);
+	case PhysicalType::VARCHAR:
+		for (idx_t row = 0; row < count; row++) {
+			auto &text = reinterpret_cast<const string_t *>(format.data)[format.sel->get_index(row)];
+			auto address = reinterpret_cast<uint64_t>(nulls[row] ? "" : text.GetData());
+			static_cast<lbx_kernel_value *>(values)[row] = {address, nulls[row] ? 0 : text.GetSize()};
+		}
+		return;
+	default:
+		return CopyWidened<int64_t, int64_t>(format, count, values);
+	}
+}
+
+// This thread takes the tasks that no other has begun, so busy threads delay nothing.
+bool RunInParallel(ClientContext &context, size_t count, size_t workers,
+                   const std::function<bool(size_t, size_t)> &task) {
+	std::atomic<size_t> next{0};
+	std::atomic<bool> has_failed{false};
+	BusyWorkers busy;
+	auto work = [&](size_t worker) {
+		busy.Begin();
+		for (size_t index; !has_failed && (index = next++) < count;) {
+			if (!task(index, worker)) {
+				has_failed = true;
+			}
+		}
+		busy.End();
+	};
+	TaskExecutor executor(context);
+	for (size_t worker = 1; worker < MinValue(workers, count); worker++) {
+		executor.ScheduleTask(make_uniq<WorkerTask>(executor, std::bind(work, worker)));
+	}
+	work(0);
+	busy.Wait();
+	executor.WorkOnTasks();
+	return !has_failed;
+}
+
+bool DeferKernelBuild(ClientContext &context) {
+	auto state = FactsState::Of(context);
+	return state && state->defers_kernel_builds && (state->has_deferred_kernel_builds = true);
+}
+
+void SelectRows(ClientContext &context, const EpochAggregate &aggregate, const SelectionVisitor &visit) {
+	KernelHost(context, aggregate).Select(visit);
+}
 
 lbx_kernel_chunk ChunkOf(const lbx_row_group &group, column_t index, const LogicalType &type) {
 	auto &column = group.columns[index];

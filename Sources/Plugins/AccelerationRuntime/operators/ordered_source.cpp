@@ -1,9 +1,7 @@
 // Runs an Ordering. The kernels give the rows' places, sorted by the first key. Here the other keys settle their ties,
 // and window functions are computed by position. Threads then read the values, a vector of rows at a time.
 #include "Plugins/AccelerationBasics/lookups/join_index.hpp"
-#include "operators.hpp"
-
-#include "duckdb/function/create_sort_key.hpp"
+#include "sorted_rows.hpp"
 
 namespace lbx {
 using namespace duckdb;
@@ -100,12 +98,7 @@ public:
 	std::atomic<idx_t> next{0};
 
 private:
-	// The row after `row` that has the mark, or the end.
-	idx_t EndOf(idx_t row, uint8_t mark) const {
-		while (++row < marks.size() && !(marks[row] & mark)) {
-		}
-		return row;
-	}
+	SortedRows Sorted() { return {places.data(), marks.data(), places.size()}; }
 
 	// Values are computed while rows are sent. The sort that they replace would have failed before.
 	void ProvokeOverflows() const {
@@ -125,58 +118,17 @@ private:
 	}
 
 	void SettleTies() {
-		std::vector<uint32_t> tied, tied_places;
-		bool has_more = ordering.orders.size() > 1 || (!ordering.orders.empty() && !ordering.HasWholeFirstKey());
-		for (idx_t first = 0, end; first < places.size(); first = end) {
-			end = EndOf(first, LBX_ROW_STARTS_PEERS);
-			bool is_open = end - first > 1 && (has_more || marks[first] & LBX_ROW_IS_AMBIGUOUS);
-			for (auto row = first; is_open && row < end; row++) {
-				tied.push_back(row);
-				tied_places.push_back(places[row]);
-			}
-		}
-		if (tied.empty()) {
-			return;
-		}
-		Reservation scratch(context);
-		StringHeap heap;
-		auto keyed = SortKeys(tied_places, heap, scratch);
-		for (idx_t first = 0, end; first < tied.size(); first = end) {
-			end = first + EndOf(tied[first], LBX_ROW_STARTS_PEERS) - tied[first];
-			std::stable_sort(keyed.begin() + first, keyed.begin() + end, [&](auto &a, auto &b) {
-				return context.interrupted ? throw InterruptException() : a.first < b.first;
-			});
-			for (auto i = first; i < end; i++) {
-				places[tied[i]] = keyed[i].second;
-				marks[tied[i]] |= i > first && keyed[i].first != keyed[i - 1].first ? LBX_ROW_STARTS_PEERS : 0;
-			}
-		}
-	}
-
-	// Each place with bytes that sort as all keys together do.
-	std::vector<std::pair<string_t, uint32_t>> SortKeys(const std::vector<uint32_t> &wanted, StringHeap &heap,
-	                                                    Reservation &scratch) {
 		vector<const Expression *> keys;
 		vector<OrderModifiers> modifiers;
 		for (auto &order : ordering.orders) {
 			keys.push_back(order.expression.get());
 			modifiers.emplace_back(order.type, order.null_order);
 		}
-		PlaceEvaluator evaluator(context, *rows, keys);
-		std::vector<std::pair<string_t, uint32_t>> keyed;
-		for (idx_t first = 0; first < wanted.size(); first += STANDARD_VECTOR_SIZE) {
-			auto count = MinValue<idx_t>(STANDARD_VECTOR_SIZE, wanted.size() - first);
-			Vector bytes(LogicalType::BLOB);
-			CreateSortKeyHelpers::CreateSortKey(evaluator.Evaluate(&wanted[first], count), modifiers, bytes);
-			bytes.Flatten(count);
-			auto before = heap.AllocationSize();
-			for (idx_t row = 0; row < count; row++) {
-				auto &key = FlatVector::GetData<string_t>(bytes)[row];
-				keyed.emplace_back(key.IsInlined() ? key : heap.AddBlob(key), wanted[first + row]);
-			}
-			scratch.Add(heap.AllocationSize() - before + 2 * count * sizeof(keyed[0]));
-		}
-		return keyed;
+		bool has_more = keys.size() > 1 || (!keys.empty() && !ordering.HasWholeFirstKey());
+		std::optional<PlaceEvaluator> evaluator;
+		Sorted().SettleTies(context, has_more, modifiers, [&](const uint32_t *tied, idx_t count) -> DataChunk & {
+			return (evaluator ? *evaluator : evaluator.emplace(context, *rows, keys)).Evaluate(tied, count);
+		});
 	}
 
 	void Compute(WindowColumn &column) {
@@ -186,78 +138,38 @@ private:
 		}
 		if (output.kind >= Output::SHIFTED && output.kind <= Output::LAST) {
 			memory.Add(places.size() * sizeof(uint32_t));
-			return FindOtherRows(output, column.places);
+			column.places.resize(places.size());
+			return Sorted().FindOtherRows(output, JoinIndex::NO_PLACE,
+			                              [&](idx_t row, uint32_t other) { column.places[row] = other; });
 		}
 		memory.Add(places.size() * GetTypeIdSize(output.type.InternalType()));
 		column.values = make_uniq<Vector>(output.type, places.size());
-		output.kind < Output::SHIFTED ? Number(output.kind, FlatVector::GetData<int64_t>(*column.values))
-									  : Accumulate(output, *column.values);
-	}
-
-	void Number(Output::Kind kind, int64_t *numbers) const {
-		int64_t position = 0, rank = 0;
-		for (idx_t row = 0; row < places.size(); row++) {
-			if (marks[row] & LBX_ROW_STARTS_GROUP) {
-				position = rank = 0;
-			}
-			position++;
-			if (kind == Output::ROW_NUMBER || marks[row] & LBX_ROW_STARTS_PEERS) {
-				rank = kind == Output::DENSE_RANK ? rank + 1 : position;
-			}
-			numbers[row] = rank;
+		if (output.kind > Output::LAST) {
+			return Accumulate(output, *column.values);
 		}
+		auto numbers = FlatVector::GetData<int64_t>(*column.values);
+		Sorted().Number(output.kind, [&](idx_t row, int64_t number) { numbers[row] = number; });
 	}
 
-	idx_t EndOfFrame(const Output &output, idx_t row) const {
-		return output.end == Output::ROW
-		           ? row + 1
-		           : EndOf(row, output.end == Output::PEERS ? LBX_ROW_STARTS_PEERS : LBX_ROW_STARTS_GROUP);
-	}
-
-	void FindOtherRows(const Output &output, std::vector<uint32_t> &others) const {
-		others.resize(places.size());
-		for (idx_t row = 0, first = 0, end = 0, frame_end = 0; row < places.size(); row++) {
-			if (row == end) {
-				std::tie(first, end) = std::tuple(row, EndOf(row, LBX_ROW_STARTS_GROUP));
-			}
-			frame_end = row < frame_end ? frame_end : EndOfFrame(output, row);
-			idx_t other = output.kind == Output::FIRST  ? first
-			              : output.kind == Output::LAST ? frame_end - 1
-			                                            : row + output.offset;
-			others[row] = other >= first && other < end ? places[other] : JoinIndex::NO_PLACE;
-		}
-	}
-
-	void Accumulate(const Output &output, Vector &result) const {
+	void Accumulate(const Output &output, Vector &result) {
 		PlaceEvaluator evaluator(context, *rows, {output.value.get()});
 		auto width = GetTypeIdSize(output.type.InternalType());
 		std::optional<Integers> values;
-		__int128 state = 0;
-		bool is_set = false;
-		for (idx_t row = 0, written = 0, frame_end = 0; row < places.size(); row++) {
+		auto read = [&](idx_t row, int64_t &value) {
 			auto index = row % STANDARD_VECTOR_SIZE;
 			if (auto count = MinValue<idx_t>(STANDARD_VECTOR_SIZE, places.size() - row); index == 0) {
 				values.emplace(evaluator.Evaluate(&places[row], count).data[0], count);
 			}
-			if (marks[row] & LBX_ROW_STARTS_GROUP) {
-				std::tie(state, is_set) = std::tuple(0, output.kind == Output::COUNT);
+			bool is_valid = !values->IsNull(index);
+			value = is_valid && output.kind != Output::COUNT ? (*values)[index] : 0;
+			return is_valid;
+		};
+		Sorted().Accumulate(output, read, [&](idx_t row, __int128 state, bool is_set) {
+			memcpy(FlatVector::GetData(result) + row * width, &state, width);
+			if (!is_set) {
+				FlatVector::Validity(result).SetInvalid(row);
 			}
-			if (!values->IsNull(index)) {
-				__int128 value = output.kind == Output::COUNT ? 1 : (*values)[index];
-				state = output.kind <= Output::SUM   ? state + value
-				        : !is_set                    ? value
-				        : output.kind == Output::MIN ? std::min(state, value)
-				                                     : std::max(state, value);
-				is_set = true;
-			}
-			frame_end = row < frame_end ? frame_end : EndOfFrame(output, row);
-			for (; row + 1 == frame_end && written < frame_end; written++) {
-				memcpy(FlatVector::GetData(result) + written * width, &state, width);
-				if (!is_set) {
-					FlatVector::Validity(result).SetInvalid(written);
-				}
-			}
-		}
+		});
 	}
 
 	ClientContext &context;

@@ -2,3 +2,4 @@
 #include "../operators/host.cpp"
 #include "../operators/ordered_source.cpp"
 #include "../operators/sort_prefix.cpp"
+#include "../operators/sorted_rows.cpp"

@@ -21,6 +21,17 @@ package struct CachedObject: Sendable {
     }
 }
 
+/// What the plans on ids keep between statements.
+package struct SharedParts: Sendable {
+    package let bytes: Int
+    package let entries: Int
+    package let hits: Int
+    /// Freed memory that waits for the next statement.
+    package let freeBytes: Int
+
+    package var isEmpty: Bool { entries + freeBytes == 0 }
+}
+
 private struct CachedObjectVisitor {
     let isRemoved: (CachedObject) -> Bool
 }
@@ -33,6 +44,14 @@ extension Connection {
 
     /// Whether the instance's catalog has "schema.name" now.
     package func isPublished(_ relation: String) -> Bool { unsafe lbx_relation_is_published(handle, relation) }
+
+    /// Drops those that no statement has read for a while, or all, and returns what is left.
+    @discardableResult
+    package func expireSharedParts(all: Bool = false) -> SharedParts {
+        let left: lbx_shared_parts = unsafe lbx_shared_parts_expire(handle, all)
+        return SharedParts(
+            bytes: Int(left.bytes), entries: Int(left.entries), hits: Int(left.hits), freeBytes: Int(left.free_bytes))
+    }
 
     package var cachedObjects: [CachedObject] {
         var all: [CachedObject] = []

@@ -25,7 +25,10 @@ extension KernelCache {
         let known = state.withLock { state in
             let run = state.runs
             state[column].ids.benefit.add(rows * KernelLimits.numberingCost, at: run)
-            if state[column].dictionary != nil { state[column].idsHits += 1 }
+            if let dictionary = state[column].dictionary {
+                state[column].idsHits += 1
+                state.noteGrowth(of: dictionary, column)
+            }
             return state[column]
         }
         for piece in pieces { piece.scan.ids[index] = known.ids.groups[piece.scan.group] }
@@ -62,7 +65,7 @@ extension KernelCache {
 
     /// Returns false if the ids are not kept: the group is open, or the dictionary has been evicted.
     func add(_ ids: GroupIds, from dictionary: ValueDictionary, of column: Column, _ group: GroupKey) -> Bool {
-        let dictionaryBytes = dictionary.size.bytes
+        let dictionaryBytes = dictionary.bytes
         return state.withLock { state in
             guard state[column].dictionary === dictionary else { return false }
             if !group.isOpen {
@@ -72,6 +75,20 @@ extension KernelCache {
             state[column].dictionaryBytes = max(state[column].dictionaryBytes, dictionaryBytes)
             state.trim()
             return state[column].dictionary === dictionary && !group.isOpen
+        }
+    }
+}
+
+extension KernelCache.State {
+    /// Translations make a dictionary grow between runs. It cannot forget the values that other columns have lent it,
+    /// so it starts again once they are far more than its own.
+    fileprivate mutating func noteGrowth(of dictionary: ValueDictionary, _ column: Column) {
+        let (borrowed, bytes) = (dictionary.borrowedCount, dictionary.bytes)
+        if borrowed > max(KernelLimits.borrowedIdsMin, KernelLimits.borrowedIdsRatio * column.distinct) {
+            self[column].evict(.ids)
+        } else if bytes > self[column].dictionaryBytes {
+            self[column].dictionaryBytes = bytes
+            trim()
         }
     }
 }

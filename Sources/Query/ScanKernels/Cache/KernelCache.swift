@@ -89,7 +89,7 @@ package final class KernelCache: Sendable {
     package func run(_ request: OpaquePointer) -> UInt32 {
         let request = unsafe Request(UnsafePointer<lbx_kernel_request>(request).pointee)
         do throws(KernelError) {
-            if request.measures.isEmpty {
+            if request.measures.isEmpty, request.order == nil {
                 try IndexLookup(request: request, cache: self).run()
             } else {
                 let run = KernelRun(request, cache: self)

@@ -1,5 +1,6 @@
 // Dense numbers for combinations of keys of which one, the anchor, mostly determines the others, as a visit does its
-// visitor. An array by the anchor's id has the first group of each. Only an anchor's further groups are hashed.
+// visitor. An array by the anchor's id has the first group of each. Its next few are chained to that, and only those
+// beyond are hashed.
 
 struct AnchoredGroups {
     /// By group: the anchor's id, and the other keys' ids as the digits of one number.
@@ -11,6 +12,8 @@ struct AnchoredGroups {
         let (arena, worker) = (part.arena, part.team.workers[0])
         // A group's number plus one: by the anchor's id, and by the id of a hashed pair.
         let first = try arena.allocate(UInt32.self, count: anchorCount, zeroed: true)
+        // By group: the next one of its anchor, plus one.
+        let next = try arena.allocate(UInt32.self, count: rowAnchors.count)
         let further = try arena.allocate(UInt32.self, count: rowAnchors.count, zeroed: true)
         // The groups are never more than the rows read so far, so their other keys can take those rows' place.
         let (anchors, others) = (try arena.allocate(UInt32.self, count: rowAnchors.count), rowOthers)
@@ -21,15 +24,21 @@ struct AnchoredGroups {
             var missed = 0
             for row in start..<min(start + KernelLimits.blockRows, rowAnchors.count) {
                 let (anchor, other) = (rowAnchors[row], rowOthers[row])
-                if first[id: anchor] == 0 {
-                    (anchors[id: count], others[id: count]) = (anchor, other)
-                    count &+= 1
-                    first[id: anchor] = count
+                var (link, previous, length) = (first[id: anchor], UInt32(0), 0)
+                while link != 0, others[id: link &- 1] != other {
+                    (previous, link, length) = (link, next[id: link &- 1], length &+ 1)
                 }
-                let group = first[id: anchor] &- 1
-                rowAnchors[row] = group
-                (pairs[missed], places[missed]) = (Int64(anchor) << 32 | Int64(other), UInt32(truncatingIfNeeded: row))
-                missed &+= others[id: group] == other ? 0 : 1
+                if link == 0, length < KernelLimits.chainedGroupsMax {
+                    (anchors[id: count], others[id: count], next[id: count]) = (anchor, other, 0)
+                    count &+= 1
+                    link = count
+                    if previous == 0 { first[id: anchor] = link } else { next[id: previous &- 1] = link }
+                } else if link == 0 {
+                    pairs[missed] = Int64(anchor) << 32 | Int64(other)
+                    places[missed] = UInt32(truncatingIfNeeded: row)
+                    missed &+= 1
+                }
+                rowAnchors[row] = link &- 1
             }
             guard missed > 0 else { continue }
             let (ids, bytes) = (worker.ids.prefix(missed), hashed.bytes)

@@ -30,6 +30,7 @@ final class GroupIds: @unchecked Sendable {
         var (least, greatest) = (UInt32.max, UInt32.min)
         for index in ids.indices { (least, greatest) = (min(least, ids[index]), max(greatest, ids[index])) }
         addedBytes = added
+        worker.hashedKeys += ids.count
         range = min(least, greatest)...greatest
         width = isCoded || greatest - range.lowerBound > UInt16.max ? 4 : 2
         storage = Storage(count: ids.count * width)

@@ -7,6 +7,8 @@
 // - listed: the ids of just these rows are found beforehand, and kept in the order of the rows. A virtual column has
 //   them in its memo; other values are interned.
 
+internal import CScanKernels
+
 final class Numbering {
     private enum Source {
         case time(TimeSteps, column: Int)
@@ -23,6 +25,17 @@ final class Numbering {
     let nullId: UInt32
 
     var count: Int { Int(nullId) + 1 }
+
+    /// For a host that keeps the ids. It must release their domain.
+    var description: lbx_kernel_numbering {
+        let domain: lbx_kernel_domain =
+            switch source {
+            case .stored(let dictionary, _): unsafe lbx_kernel_domain(dictionary, isStored: true)
+            case .listed(let dictionary, _): unsafe lbx_kernel_domain(dictionary, isStored: false)
+            case .time, .offset: unsafe lbx_kernel_domain()
+            }
+        return unsafe lbx_kernel_numbering(count: UInt32(count), first: first, domain: domain)
+    }
 
     /// The bounds of a column whose integers serve as ids.
     static func denseBounds(of column: Int, _ request: Request, _ pieces: [Piece]) -> ClosedRange<Int64>? {
@@ -67,6 +80,7 @@ final class Numbering {
         try part.forEachBlock { (block, piece, worker, _) throws(KernelError) in
             let values = try worker.read(input, block, of: piece.scan)
             let ids = all.slice(piece.offset + block.position, count: block.count)
+            worker.hashedKeys += block.count
             try part.arena.charge(dictionary.intern(values, hashes: worker.hashes, into: ids))
             if values.hasNulls { for index in ids.indices where values.nulls[index] { ids[index] = .max } }
         }

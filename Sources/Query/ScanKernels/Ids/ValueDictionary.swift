@@ -11,9 +11,46 @@ final class ValueDictionary: @unchecked Sendable {
 
     private let table: Table
     private let mutex: Mutex<Void> = Mutex(())
+    /// To the dictionaries of the columns that this one is joined or merged with.
+    private let translations: Mutex<[IdTranslation]> = Mutex([])
+    private let borrowed: Atomic<Int> = Atomic(0)
 
     init(_ kind: ValueKind) {
         table = kind == .text ? .texts(Interner()) : kind == .wide ? .wide(Interner()) : .integers(Interner())
+    }
+
+    /// The values that it has only for the sake of another column.
+    var borrowedCount: Int { borrowed.load(ordering: .relaxed) }
+
+    /// With those of its translations.
+    var bytes: Int { translations.withLock { $0.reduce(0) { $0 + $1.bytes } } + size.bytes }
+
+    func translation(to target: ValueDictionary) -> IdTranslation {
+        let all = translations.withLock { $0 }
+        if let known = all.first(where: { $0.target === target }) { return known }
+        let made = IdTranslation(to: target, addsValues: true)
+        let kept = all.filter { $0.target != nil }.suffix(KernelLimits.translationsMax - 1) + [made]
+        translations.withLock { $0 = Array(kept) }
+        return made
+    }
+
+    /// As `intern`, for the values of another column.
+    func borrow(_ values: Values, hashes: Buffer<UInt64>, into ids: Buffer<UInt32>) {
+        let before = size.count
+        _ = intern(values, hashes: hashes, into: ids)
+        borrowed.add(size.count - before, ordering: .relaxed)
+    }
+
+    /// Sets the ids of the first `ids.count` values, of which none is NULL. One that it lacks gets the greatest number.
+    func find(_ values: Values, hashes: Buffer<UInt64>, into ids: Buffer<UInt32>) {
+        func find<Key>(_ keys: Buffer<Key>, in interner: Interner<Key>) {
+            _ = mutex.withLock { _ in interner.view }.find(keys.prefix(ids.count), hashes: hashes, into: ids)
+        }
+        switch table {
+        case .integers(let own): find(values.integers, in: own)
+        case .wide(let own): find(values.memory, in: own)
+        case .texts(let own): find(values.texts, in: own)
+        }
     }
 
     var size: (count: Int, bytes: Int) {

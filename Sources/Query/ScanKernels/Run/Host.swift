@@ -54,13 +54,26 @@ struct Host: @unchecked Sendable {
     }
 
     /// The answer of a lookup.
-    func emit(rows: Buffer<UInt32>, ofScan scan: Int) throws(KernelError) {
-        let list = unsafe lbx_kernel_value(low: UInt64(UInt(bitPattern: rows.base)), high: UInt64(rows.count))
+    func emit(rows: Buffer<UInt32>, ofScan scan: Int) throws(KernelError) { try emit(rows, step: scan, count: 1) }
+
+    /// One value, which has the address and the count of the elements.
+    func emit<Element>(_ elements: Buffer<Element>, step: Int, count: Int) throws(KernelError) {
+        let list = unsafe lbx_kernel_value(low: UInt64(UInt(bitPattern: elements.base)), high: UInt64(elements.count))
         let succeeded: Bool = unsafe withUnsafePointer(to: list) { value in
             var result = unsafe lbx_kernel_result(values: value, nulls: nil, extras: nil)
-            return unsafe native.emit(native.context, Int64(scan), 1, &result)
+            return unsafe native.emit(native.context, Int64(step), count, &result)
         }
         try require(succeeded)
+    }
+
+    func emit(_ numbering: lbx_kernel_numbering) throws(KernelError) {
+        try unsafe withUnsafePointer(to: numbering) { (address) throws(KernelError) in
+            try unsafe emit(Buffer<UInt8>(address, count: 1), step: Int(LBX_EMITS_NUMBERING), count: 1)
+        }
+    }
+
+    func emit(hashedKeys: Int) throws(KernelError) {
+        try require(unsafe native.emit(native.context, Int64(LBX_EMITS_HASHED_KEYS), hashedKeys, nil))
     }
 
     /// Calls `task` once for each index, with the number of its worker, until it returns false.

@@ -3,7 +3,8 @@
 // 1. Each row group's rows are selected: from the cache, through an index, or by the filters. Indexes that are due are
 //    built on the way, a few row groups in each run, or left to a warm-up.
 // 2. The number of rows is now known, and decides how keys get their ids, and expressions their memos.
-// 3. The rows are divided into parts, whose groups are computed and handed to the host. Or they are sorted (RowOrder).
+// 3. The rows are divided into parts, whose groups are computed and handed to the host. Or they are sorted (RowOrder),
+//    or listed with their ids (RowListing).
 internal import Platform
 
 final class KernelRun {
@@ -29,6 +30,12 @@ final class KernelRun {
 
     func run() throws(KernelError) {
         defer { noteValues() }
+        try compute()
+        let hashedKeys = team.workers.reduce(0) { $0 + $1.hashedKeys }
+        if hashedKeys > 0 { try request.host.emit(hashedKeys: hashedKeys) }
+    }
+
+    private func compute() throws(KernelError) {
         try select()
         let pieces = request.scans.map { Piece($0, rows: $0.inRange) }
         let inputs =
@@ -38,7 +45,11 @@ final class KernelRun {
         for column in Set(inputs.compactMap(\.column)) { try findIds(of: column, for: .numbering, withRows) }
         let read = request.keys.map(\.input) + request.measures.flatMap { [$0.input, $0.second].compactMap(\.self) }
         try prepare(expressions: read.flatMap(\.expressions), withRows)
-        if let order = request.order { return try RowOrder(order, Part(pieces, of: self, team: team)).emit() }
+        if let order = request.order {
+            let part = Part(pieces, of: self, team: team)
+            if let listing = RowListing(part) { return try listing.emit() }
+            return try RowOrder(order, part).emit()
+        }
         let steps = (request.scans.last?.step ?? -1) + 1
         if request.wantsSteps,
             steps <= KernelLimits.cheapStepsMax || pieces.rowCount >= steps * KernelLimits.stepRowsMin

@@ -23,6 +23,8 @@ final class Worker {
     /// Room for a list of a row group's rows.
     let candidates: Buffer<UInt32>
     private let bits: Bitmap
+    /// The values that it has looked up in dictionaries.
+    var hashedKeys: Int = 0
 
     init(_ host: Host, number: Int, groupRowsMax: Int) {
         let (block, listed) = (KernelLimits.blockRows, groupRowsMax / 16 + 8)

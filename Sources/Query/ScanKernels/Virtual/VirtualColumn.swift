@@ -78,6 +78,7 @@ final class VirtualColumn {
         var values = own.values
         try evaluate(block, of: scan, worker, into: &values)
         let codes = own.computed.prefix(block.count)
+        worker.hashedKeys += block.count
         try arena.charge(dictionary.intern(values, hashes: worker.hashes, into: codes))
         for index in codes.indices {
             codes[index] = values.nulls[index] ? Self.nullCode : codes[index] &+ Self.firstCode
