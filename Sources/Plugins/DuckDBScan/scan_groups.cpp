@@ -22,7 +22,7 @@ shared_ptr<ScanBudget> ScanBudget::Of(ClientContext &context) {
 void ScanBudget::Spend(idx_t rows) {
 	uint64_t bound = most;
 	if (spent.fetch_add(rows) + rows > bound) {
-		throw InvalidInputException("LBX-3006: the statement reads more than %s rows, the tenant's max_scan_rows",
+		throw InvalidInputException("LBX-3006: the statement reads more than %s rows, the limit max_scan_rows",
 		                            std::to_string(bound));
 	}
 }

@@ -56,7 +56,7 @@ public final class JWTVerifier: TokenVerifier {
         }
         // Providers list every group of a person. Only this tenant's roles count, and never another user's name.
         let roles = (settings.rolesClaim.map(token.strings) ?? []).compactMap(findUser).filter {
-            !$0.mayLogIn && $0.tenant == user.tenant
+            !$0.mayLogIn && !$0.isDelegate && $0.tenant == user.tenant
         }
         let identity = TokenIdentity(user: user.name, roles: roles.map(\.name), claims: token.claims)
         guard identity.page != nil || !identity.hidesRows else {

@@ -29,10 +29,33 @@ package final class TenantGates: Sendable {
     package func enter(_ limits: [ConcurrencyLimit], queueMax: Int, _ control: StatementControl)
         async throws(LeibrixError)
     {
+        try await enter(limits, control) { $0.queueMax ?? queueMax }
+    }
+
+    /// Gives up a session's places while it waits for another session, which may need them to get on, and takes them
+    /// again afterwards. A statement that has been admitted once is not refused for a full queue.
+    package func withoutPlaces(
+        of usage: SessionUsage, _ control: StatementControl, _ wait: () async throws(LeibrixError) -> Void
+    ) async throws(LeibrixError) {
+        let places: [ConcurrencyLimit] = usage.places
+        guard !places.isEmpty else { return try await wait() }
+        usage.places = []
+        leave(places)
+        // A function may catch the wait's error and continue, so the places are needed then, too.
+        var failure: LeibrixError?
+        do throws(LeibrixError) { try await wait() } catch { failure = error }
+        try await enter(places, control) { _ in .max }
+        usage.places = places
+        if let failure { throw failure }
+    }
+
+    private func enter(_ limits: [ConcurrencyLimit], _ control: StatementControl, queueMax: (ConcurrencyLimit) -> Int)
+        async throws(LeibrixError)
+    {
         let began: UInt64 = Clock.system.monotonicNanos()
         defer { control.meter?.add(queuedNanos: Clock.system.monotonicNanos() - began) }
         for (taken, limit) in limits.enumerated() {
-            do throws(LeibrixError) { try await enter(limit, queueMax: limit.queueMax ?? queueMax, control) } catch {
+            do throws(LeibrixError) { try await enter(limit, queueMax: queueMax(limit), control) } catch {
                 leave(Array(limits[..<taken]))
                 throw error
             }

@@ -213,6 +213,15 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """dropping a server administrator ends their sessions in other tenants"""
+        server.execute("CREATE USER leaver SUPERUSER PASSWORD 'p'")
+        session = server.connect("leaver@acme")
+        session.execute("SELECT 1")
+        server.execute("DROP USER leaver")
+        until(lambda: failure(session.execute, "SELECT 1"))
+
+    @checked
+    def _():
         """a file that is wrong is named with its line, before anything changes"""
         for text, words in [
             ("CREATE ROLE a;\nCREATE TABLE t (n int)", ["default/bad.sql:2", "migration tool"]),

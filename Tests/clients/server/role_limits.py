@@ -104,9 +104,56 @@ with Server(program, folder, "--threads", "2") as server:
         limit("max_scan_rows = 1000")
         server.execute("""ALTER TENANT "default" SET (on_limit = 'source')""")
         scan = "SELECT mode() WITHIN GROUP (ORDER BY h) FROM t"
-        holds(scan, "max_scan_rows", f"SELECT run('{scan}')", f"CREATE TEMP TABLE x AS {scan}")
+        holds(scan, "the limit max_scan_rows", f"SELECT run('{scan}')", f"CREATE TEMP TABLE x AS {scan}")
         limit("statement_timeout = '100ms'")
         holds(ENDLESS, "statement timeout", f"SELECT run('{ENDLESS}')", "DO $$ BEGIN LOOP END LOOP; END $$")
+
+    @checked
+    def _():
+        """max_result_rows holds for statements that lock or write, and undoes them; a function's rows do not count"""
+        server.execute("""
+            CREATE TABLE items (id int PRIMARY KEY, kind int, n int); CREATE INDEX ON items (kind);
+            INSERT INTO items SELECT i, 1, 0 FROM range(6) r(i); GRANT ALL ON items TO PUBLIC;
+            CREATE FUNCTION ids() RETURNS SETOF int LANGUAGE plpgsql AS $$ BEGIN
+                PERFORM id FROM items FOR UPDATE; RETURN QUERY SELECT id FROM items; END $$""")
+        limit("max_result_rows = 5")
+        insert = "INSERT INTO notes SELECT id FROM items RETURNING *"
+        statements = [
+            "SELECT * FROM items FOR UPDATE", insert, f"WITH w AS ({insert}) SELECT * FROM w", "SELECT * FROM ids()",
+            "INSERT INTO notes VALUES (1), (2), (3), (4), (5), (6) RETURNING id", "DELETE FROM items RETURNING id",
+            "UPDATE items SET n = n + 1 WHERE kind = 1 RETURNING id", f"COPY ({insert}) TO STDOUT",
+            "BEGIN; DECLARE c CURSOR FOR SELECT * FROM items FOR UPDATE; FETCH ALL c",
+        ]
+        holds("SELECT * FROM items FOR KEY SHARE", "max_result_rows", *statements)
+        state = "SELECT count(*), sum(n), (SELECT count(*) FROM notes) FROM items"
+        equal(server.execute(state).fetchone(), (6, 0, 0))
+        with server.connect("ann") as ann:
+            equal(one(ann, "SELECT count(*) FROM ids()"), 6)
+            equal(one(ann, "WITH w AS (UPDATE items SET n = 0 RETURNING id) SELECT count(*) FROM w"), 6)
+            equal(len(ann.execute("UPDATE items SET n = 0 WHERE id < 5 RETURNING id").fetchall()), 5)
+            equal(ann.execute("UPDATE items SET n = 0").rowcount, 6)
+
+    @checked
+    def _():
+        """a statement that waits for a lock leaves its place to the lock's holder"""
+        limit("concurrency = 1")
+        bump = "SELECT run('UPDATE items SET n = n + 1 WHERE id = 1')"
+        ann, bob = server.connect("ann"), server.connect("bob")
+        ann.execute("SET statement_timeout = '30s'")
+        for sql in bump, f"INSERT INTO notes {bump}", "SELECT pg_advisory_xact_lock(7)":
+            ann.execute("BEGIN; UPDATE items SET n = n + 1 WHERE id = 1; SELECT pg_advisory_xact_lock(7)")
+            bob.execute("SET lock_timeout = '20ms'")
+            equal(refusal(bob, sql).sqlstate, "55P03")
+            bob.execute("RESET lock_timeout")
+            with ThreadPoolExecutor(1) as pool:
+                waiting = pool.submit(bob.execute, sql)
+                try:
+                    until(lambda: one(server, "SELECT count(*) FROM leibrix.locks WHERE NOT granted"))
+                    equal(one(ann, "SELECT count(*) FROM items WHERE random() < 2"), 6)
+                finally:
+                    ann.commit()
+                waiting.result()
+        equal(one(bob, "SELECT sum(n) FROM items"), 5)
 
     @checked
     def _():
@@ -151,6 +198,23 @@ with Server(program, folder, "--threads", "2") as server:
         with server.connect("acme") as acme:
             acme.execute("CREATE USER guest PASSWORD 'p' WITH (max_result_rows = 2)")
         assert "max_result_rows" in str(refusal(server.connect("guest"), "SELECT * FROM range(3)"))
+
+    @checked
+    def _():
+        """of the default tenant's users, only administrators see other tenants or checkpoint the engine"""
+        with server.connect("acme"), server.connect("other") as other:
+            for table in "queries", "sessions", "users", "tenants":
+                seen = f"SELECT DISTINCT {'name' if table == 'tenants' else 'tenant'} FROM leibrix.{table} ORDER BY 1"
+                equal(server.execute(seen).fetchall(), [("acme",), ("default",)])
+                equal(other.execute(seen).fetchall(), [("default",)])
+            readable = "SELECT DISTINCT relation FROM leibrix.visibility WHERE visible_to = 'all'"
+            for (table,) in other.execute(readable).fetchall():
+                rows = other.execute(f"SELECT * FROM leibrix.{table}").fetchall()
+                assert not any("acme" in str(row) and "other" not in row for row in rows), table
+            equal(one(other, "SELECT count(*) FROM pg_stat_activity WHERE usename = 'acme'"), 0)
+            for name in "checkpoint", "force_checkpoint":
+                equal(refusal(other, f"SELECT * FROM {name}()").sqlstate, "42501")
+        equal(refusal(server, 'CREATE ROLE "boss@acme"').sqlstate, "42710")
 
     @checked
     def _():

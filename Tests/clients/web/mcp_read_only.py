@@ -44,6 +44,7 @@ WRITES = [
     "SELECT set_config('transaction_read_only', 'off', false)", f"COPY notes TO '{LAKE}/out.csv'", "SUBSCRIBE events",
     "SELECT pg_notify('news', 'x')", "SELECT pg_terminate_backend(OTHER)", "SELECT pg_advisory_lock(1)",
     "SELECT * FROM query('DELETE FROM notes RETURNING n')", "SELECT * FROM enable_logging()",
+    "SELECT * FROM checkpoint()", "SELECT * FROM force_checkpoint()",
 ]
 LIFTS = [
     "SET statement_timeout = 0", "RESET ALL", "SET ROLE admin", "ALTER ROLE bot SET (max_result_rows = NULL)",

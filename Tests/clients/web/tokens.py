@@ -75,6 +75,11 @@ def roles(server):
         equal([status(server, token, sql) for token in (reader, reader, other, issuer.token())], [200, 200, 403, 403])
     log_in(server, "ana", reader).execute("SET ROLE readers")
     equal(refusal(log_in(server, "ana", other), "SET ROLE bo").sqlstate, "42501")
+    # An administrator's NAME@TENANT is no group, even if it cannot log in.
+    log_in(server).execute("CREATE ROLE keepers SUPERUSER")
+    delegates = issuer.token(sub="cy", org="acme", access={"roles": ["admin@acme", "keepers@acme"]})
+    for name in "admin@acme", "keepers@acme":
+        equal(refusal(log_in(server, "cy", delegates), f'SET ROLE "{name}"').sqlstate, "42501")
 
 
 def read_only(server):

@@ -33,7 +33,7 @@ final class CatalogDescription: SessionSignals {
     private let quotas: QuotaSource
     private let sql = Lock<SQLServer?>(nil)
     private let others = Lock<Callback<@Sendable (SystemTable) -> [[Value]]>?>(nil)
-    /// What the default tenant's users see of all tenants.
+    /// What the default tenant's administrators see of all tenants.
     private static let common: Set<String> = [
         "catalogs", "datasets", "epochs", "loads", "rollups", "queries", "sessions", "file_notes", "imports",
         "dataset_indexes", "archive", "memory", "learning", "connections",

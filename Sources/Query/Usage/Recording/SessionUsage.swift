@@ -49,8 +49,8 @@ package final class SessionUsage: @unchecked Sendable {
     package var isRunning: Bool = false
     /// leibrix.queries and the server's counters have the running statement's failure.
     package var isFailureLogged: Bool = false
-    /// The running query has its places within the limits of concurrency, which the queries of its functions share.
-    package var holdsPlaces: Bool = false
+    /// The running query's places within the limits of concurrency, which the queries of its functions share.
+    package var places: [ConcurrencyLimit] = []
 
     package init(_ log: UsageLog, _ principals: PrincipalDirectory, login: UserRecord, tokenRoles: [String]) {
         (self.log, self.principals, self.login, self.tokenRoles) = (log, principals, login, tokenRoles)

@@ -47,6 +47,12 @@ extension SQLServer {
         }
         let restricted = audiences.indices.filter { audiences[$0] != .all }
         var rows = try table.rows().filter(learned.shows)
+        // The default tenant's tables have all tenants' rows, which are for the server's administrators.
+        if reader?.login.tenant == TenantRecord.defaultName,
+            let column = table.columns.firstIndex(where: { $0.name == (table.name == "tenants" ? "name" : "tenant") })
+        {
+            rows.removeAll { !$0[column].isNull && $0[column].asText != TenantRecord.defaultName }
+        }
         guard !restricted.isEmpty else { return rows }
         let owns = reader?.ownership(declared.owner, in: table)
         for row in rows.indices where restricted.contains(where: { !rows[row][$0].isNull }) {

@@ -233,9 +233,7 @@ public final class SQLExecution: DoorExecution {
     }
 
     private func tooManyRows(_ rowsMax: Int) async -> LeibrixError {
-        let error = LeibrixError(
-            .limitExceeded, "the result has more than \(rowsMax) rows, the limit max_result_rows",
-            hint: "Aggregate or LIMIT, or ask an administrator to raise the bound.")
+        let error: LeibrixError = .resultTooLarge(rowsMax: rowsMax)
         end(error: error, isPartial: true)
         await close().finished()
         return error

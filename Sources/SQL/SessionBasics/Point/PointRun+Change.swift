@@ -12,6 +12,8 @@ package struct PointChange: Sendable {
     /// The rows are too many for an index: nothing was done.
     package var isTooMany: Bool
 
+    package var returnedRows: Int { returned?.rowCount ?? 0 }
+
     package init(rows: Int = 0, returned: Batch? = nil, isTooMany: Bool = false) {
         (self.rows, self.returned, self.isTooMany) = (rows, returned, isTooMany)
     }

@@ -22,7 +22,9 @@ package struct ChangeHandler: StatementWork {
         let result = try await context.recorded(plan.parsed, route: "local") { (control) async throws(LeibrixError) -> ChangeResult in
             try await context.atomically(control) { (tables) async throws(LeibrixError) in
                 // It may have waited for somebody who has altered the table.
-                try await attempt(try await current(plan), parameters, tables, control)
+                let made: Attempt<ChangeResult> = try await attempt(
+                    try await current(plan), parameters, tables, control)
+                return try context.limitResult(of: made) { $0.returned.reduce(0) { $0 + $1.rowCount } }
             }
         }
         return SQLExecution(columns: plan.returned ?? [], batches: result.returned, tag: Self.tag(plan.statement, result.rows), notices: context.takeFunctionNotices())

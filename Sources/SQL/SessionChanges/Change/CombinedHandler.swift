@@ -204,9 +204,12 @@ struct CombinedHandler: StatementWork {
         case .query(let query): try context.privileges.requireReadable(query)
         case .change(let change): try context.privileges.requirePrivileges(change)
         }
-        let answer = try await context.recorded(plan.parsed, route: "local") { (control) async throws(LeibrixError) in
+        let answer = try await context.recorded(plan.parsed, route: "local") {
+            (control) async throws(LeibrixError) -> ChangeResult in
             try await context.atomically(control) { (tables) async throws(LeibrixError) in
-                try await attempt(try await current(plan), parameters, tables, control)
+                let made: Attempt<ChangeResult> = try await attempt(
+                    try await current(plan), parameters, tables, control)
+                return try context.limitResult(of: made) { $0.returned.reduce(0) { $0 + $1.rowCount } }
             }
         }
         let tag: SQLExecution.Tag =

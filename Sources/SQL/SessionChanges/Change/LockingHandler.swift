@@ -169,7 +169,9 @@ struct LockingHandler: StatementWork {
     }
 
     /// `rows` are the ids of the first relation's.
-    func lockRows(_ planned: LockingPlan, _ parameters: [Value], noting rows: inout [RowID]) async throws(LeibrixError) -> SQLExecution {
+    func lockRows(_ planned: LockingPlan, _ parameters: [Value], isCursor: Bool = false, noting rows: inout [RowID])
+        async throws(LeibrixError) -> SQLExecution
+    {
         try context.refuseReadOnly("SELECT FOR UPDATE")
         let plan =
             planned.version == context.planVersion
@@ -177,7 +179,8 @@ struct LockingHandler: StatementWork {
         try context.privileges.requirePrivileges(plan)
         let batches = try await context.recorded(plan.parsed, route: "local") { (control) async throws(LeibrixError) -> [Batch] in
             try await context.atomically(control) { (tables) async throws(LeibrixError) in
-                try await lockedRows(of: plan, parameters, tables, control)
+                let made: Attempt<[Batch]> = try await lockedRows(of: plan, parameters, tables, control)
+                return try context.limitResult(of: made, isCursor: isCursor) { $0.reduce(0) { $0 + $1.rowCount } }
             }
         }
         let width = plan.columns.count

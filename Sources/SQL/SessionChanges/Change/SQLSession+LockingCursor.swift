@@ -18,7 +18,7 @@ extension SQLSession {
                 hint: "Leave WITH HOLD out.", position: name.position)
         }
         var rows: [RowID] = []
-        let execution = try await LockingHandler(context).lockRows(plan, parameters, noting: &rows)
+        let execution = try await LockingHandler(context).lockRows(plan, parameters, isCursor: true, noting: &rows)
         let cursor = Cursor(
             name: name.name, text: plan.text.sql, createdMicros: server.clock.wallMicros(), columns: plan.columns,
             isHold: false, isScroll: isScroll,

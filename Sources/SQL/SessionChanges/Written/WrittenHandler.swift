@@ -59,7 +59,8 @@ package struct WrittenHandler: StatementWork {
                 guard statement.version == context.planVersion, context.rowRules(on: statement.table.id) == nil else {
                     return .done(nil)
                 }
-                return try await attempt(statement, tables, control)
+                let made: Attempt<[[Value]]?> = try await attempt(statement, tables, control)
+                return try context.limitResult(of: made) { statement.columns.isEmpty ? 0 : $0?.count ?? 0 }
             }
         }
         return if let rows { try statement.answer(rows) } else { try await again(statement) }

@@ -6,6 +6,20 @@ internal import Platform
 internal import TableEngine
 
 extension StatementContext {
+    /// max_result_rows, for rows that can reach the client. A function may hand its cursor to the client.
+    func resultRowsLimit(isCursor: Bool) -> Int? {
+        isCursor || isClientStatement ? session.usage.quotas.resultRowsLimit : nil
+    }
+
+    /// Applies max_result_rows to a statement that writes or locks. Call it while the statement can still be undone.
+    package func limitResult<T>(of attempt: Attempt<T>, isCursor: Bool = false, rows: (T) -> Int)
+        throws(LeibrixError) -> Attempt<T>
+    {
+        guard let limit = resultRowsLimit(isCursor: isCursor), case .done(let result) = attempt, rows(result) > limit
+        else { return attempt }
+        throw .resultTooLarge(rowsMax: limit)
+    }
+
     /// Runs a blocking part of the current statement on one of the engine's threads. A cancel request or
     /// statement_timeout ends the wait for it.
     package func takeTurn<T: Sendable>(_ body: @escaping @Sendable () throws(LeibrixError) -> T)

@@ -12,8 +12,10 @@ extension SQLSession {
     /// Between two runs of a query, the first of which has found a lock taken.
     func carryLocks(waitingFor request: AdvisoryRequest, _ control: StatementControl) async throws(LeibrixError) {
         advisory.carryTaken()
-        try await wait(for: request, control)
-        advisory.carried.append(request)
+        try await server.tenants.withoutPlaces(of: usage, control) { () async throws(LeibrixError) in
+            try await wait(for: request, control)
+            advisory.carried.append(request)
+        }
     }
 
     /// What a run has carried over and its successor did not ask for again goes back.

@@ -99,7 +99,7 @@ extension SQLSession {
         let mark = tables.mark()
         let attempt: Attempt<PointChange>
         do throws(LeibrixError) {
-            attempt = try statement.change(tables, context)
+            attempt = try self.context.limitResult(of: try statement.change(tables, context), rows: \.returnedRows)
         } catch {
             tables.rollBack(to: mark)
             if error.code == .limitExceeded { return .tooManyRows }
@@ -177,7 +177,7 @@ extension SQLSession {
             try await atomically(control, after: other) { (tables) async throws(LeibrixError) -> Attempt<PointChange> in
                 // Whom it has waited for may have altered the table: then it is planned again.
                 guard statement.version == planVersion else { return .done(PointChange(isTooMany: true)) }
-                return try statement.change(tables, context)
+                return try self.context.limitResult(of: try statement.change(tables, context), rows: \.returnedRows)
             }
         }
         if change.isTooMany { return try await self.general(statement, parameters) }

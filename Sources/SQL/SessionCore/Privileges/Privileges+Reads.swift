@@ -12,7 +12,10 @@ extension Privileges {
     /// DuckDB's functions that read whatever a text names. The text may be another each time, so they need the right to read everything.
     static let readersByText = ["query", "query_table", "json_execute_serialized_sql", "json_serialize_plan"]
     /// Those that change the engine for all its users, or show their statements.
-    static let ofAdministrators = ["enable_logging", "disable_logging", "enable_profiling", "disable_profiling", "duckdb_logs", "truncate_duckdb_logs"]
+    static let ofAdministrators: [String] = [
+        "enable_logging", "disable_logging", "enable_profiling", "disable_profiling", "duckdb_logs",
+        "truncate_duckdb_logs", "checkpoint", "force_checkpoint",
+    ]
 
     /// SELECT on all that a query names, itself or in the functions that it calls. `exempt` are relations that the server has put into it.
     package func requireReadable(_ plan: EnginePlan, except exempt: [TableID] = []) throws(LeibrixError) {

@@ -81,7 +81,9 @@ extension SQLSession {
         guard routed.caching?.described != nil, let key = routed.caching?.byText else { return nil }
         if server.results.running.begin(key) { return key }
         expose(control)
-        try await control.suspend { wake in server.results.running.wait(for: key) { _ in wake() } }
+        try await server.tenants.withoutPlaces(of: usage, control) { () async throws(LeibrixError) in
+            try await control.suspend { wake in server.results.running.wait(for: key) { _ in wake() } }
+        }
         routed.findByText()
         return nil
     }

@@ -257,7 +257,8 @@ extension SQLSession {
             let willRead: (@Sendable () -> Void)? = isPortal ? openPortal(control, deadline: deadline) : nil
             let execution = SQLExecution(
                 columns: plan.columns, started, tag: tag, engine: server.engine, control: control,
-                rowsMax: usage.quotas.resultRowsLimit, notices: notices, willRead: willRead, onEnd: finish)
+                rowsMax: context.resultRowsLimit(isCursor: isCursor),
+                notices: notices, willRead: willRead, onEnd: finish)
             if !started.isFinished { work.openQueries.add(execution) }
             if held != nil && !started.isFinished { openOnHeld = execution }
             return execution
@@ -347,18 +348,17 @@ extension SQLSession {
     func takePlaces(_ control: StatementControl, ofRolesOnly: Bool = false) async throws(LeibrixError)
         -> [ConcurrencyLimit]
     {
-        guard usage.quotas.limitsConcurrency, !usage.holdsPlaces, control.lane != .reserve else { return [] }
+        guard usage.quotas.limitsConcurrency, usage.places.isEmpty, control.lane != .reserve else { return [] }
         let limits: [ConcurrencyLimit] = usage.quotas.concurrency.filter { !ofRolesOnly || $0.kind == .role }
         expose(control)
         try await server.tenants.enter(limits, queueMax: server.configuration.queueMax, control)
-        usage.holdsPlaces = !limits.isEmpty
+        usage.places = limits
         return limits
     }
 
     func leave(_ places: [ConcurrencyLimit]) {
         guard !places.isEmpty else { return }
-        usage.holdsPlaces = false
-        server.tenants.leave(places)
+        server.tenants.leave(exchange(&usage.places, with: []))
     }
 
     /// Runs `body` with a control that cancel requests and statement_timeout reach.

@@ -55,15 +55,16 @@ extension SQLSession {
     package func wait(for other: TransactionID, _ tables: TableTransaction, _ control: StatementControl)
         async throws(LeibrixError)
     {
-        let engine = try requireTables()
-        let id = tables.id
+        let (engine, id): (TableEngine, TransactionID) = (try requireTables(), tables.id)
         guard control.wait({ engine.cancelWait(of: id, LeibrixError(.cancelled, "canceling statement due to user request")) }) else {
             return try control.check()
         }
         defer { _ = control.wait(nil) }
         let timeoutMS = settings.integer("lock_timeout")
         do throws(LeibrixError) {
-            try await engine.wait(for: other, by: tables, timeoutMS: timeoutMS > 0 ? timeoutMS : nil)
+            try await server.tenants.withoutPlaces(of: usage, control) { () async throws(LeibrixError) in
+                try await engine.wait(for: other, by: tables, timeoutMS: timeoutMS > 0 ? timeoutMS : nil)
+            }
         } catch {
             throw control.translated(error)
         }

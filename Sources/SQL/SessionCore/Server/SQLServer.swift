@@ -191,8 +191,15 @@ public final class SQLServer: Sendable {
     public var ownSessionCount: Int { own.count }
     /// Tells each of them to go.
     public func terminateOwnSessions() { for session in own { session.terminate() } }
-    /// Ends a user's sessions in every database and process.
-    public func terminateSessions(of user: String) { registry.terminateSessions(of: user) }
+    /// Ends a user's sessions in every database and process, including those opened as NAME@TENANT.
+    public func terminateSessions(of user: String) {
+        registry.terminateSessions(of: user)
+        for tenant in principals.tenants {
+            let name: String = "\(user)@\(tenant.name)"
+            // A stored role of that name is another user.
+            if principals.user(name)?.isDelegate != false { registry.terminateSessions(of: name) }
+        }
+    }
 
     /// Tells those between two transactions to go. Nothing that runs is cancelled.
     public func dismissIdleSessions() {

@@ -41,8 +41,9 @@ const RELATIONS = `
   FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
     AND c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'leibrix')`;
 const TITLE = "CASE n.nspname WHEN 'public' THEN '' ELSE n.nspname || '.' END || c.relname";
-/** The server's administrators see the roles of other tenants too, which can read nothing of this one. */
-const IS_OF_TENANT = "r.rolname::text NOT IN (SELECT name FROM leibrix.users WHERE tenant <> $1)";
+/** In the default tenant, pg_roles has the roles of other tenants too, which can read nothing of this one. */
+const IS_OF_TENANT = `($1::text <> 'default'
+  OR r.rolname::text IN (SELECT name FROM leibrix.users WHERE tenant = $1::text))`;
 const READERS = `
   SELECT n.nspname AS schema, c.relname AS name, r.rolname AS role, c.relkind = 'v' AS is_view,
     c.relrowsecurity AND (c.relforcerowsecurity OR NOT pg_has_role(r.oid, c.relowner, 'USAGE')) AS is_restricted,
