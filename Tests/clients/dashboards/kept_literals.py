@@ -124,6 +124,27 @@ with Server(program, f"{folder}/server", "--result-cache", "0") as server:
         judge_all(f"SELECT DISTINCT qty > {{}} FROM duck WHERE {IS_LISTED}", *range(8))
 
     @checked
+    def other_meanings():
+        """a literal is no parameter where it has two types, is a position or a name, or has trailing blanks"""
+        admin.execute("CREATE TABLE few AS SELECT g AS id, 'ab'::char(5) AS c, -g AS e, 'ab' AS x FROM range(20) r(g)")
+        for shape, values in {
+            "SELECT x || '{0}' FROM few WHERE id < '{0}' GROUP BY x || '{0}'": ["05"],
+            "SELECT id FROM few WHERE id < '{0}' ORDER BY x = '{0}' DESC, id LIMIT 2": ["16"],
+            "SELECT id, c = '{}'::text FROM few": ["ab "],
+            "SELECT id, c = ANY ('{{\"{}\"}}') FROM few": ["ab "],
+            "SELECT id, x = ANY ('{{{}}}'::text[]) FROM few": ["{ab,b},{c,d}"],
+            "SELECT id, date('2025-10-{}') FROM few": ["26 23:30:00-05"],
+            "SELECT id, - -{} FROM few": [2147483648],
+        }.items():
+            judge_all(shape, *range(11, 18), *values)
+        wide = "(SELECT id, id AS a, id AS b, id AS f, id AS g, e, 1 AS offset FROM few) q"
+        judge_all(f"SELECT DISTINCT ON (id % 2, {{}}) * FROM {wide}", *range(1, 7))
+        judge_all(f"SELECT * FROM {wide} ORDER BY q.offset, {{}} LIMIT 2", *range(1, 7))
+        admin.execute("SET sql_dialect = duckdb")
+        judge_all("SELECT id, (SELECT to_json(q) FROM (SELECT id > {}) q) AS z FROM few", *range(8))
+        admin.execute("RESET sql_dialect")
+
+    @checked
     def casts():
         """a cast that the binder has added is still told from a written one"""
         admin.execute("CREATE TYPE level AS ENUM ('low', 'medium', 'high')")

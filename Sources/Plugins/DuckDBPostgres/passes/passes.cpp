@@ -1,4 +1,5 @@
 // Every plan pass, in the order in which it runs. A pass is named after the file that defines it.
+#include "../functions/text/plain_likes.hpp"
 #include "passes.hpp"
 #include "collations.hpp"
 #include "pending_operators.hpp"
@@ -102,6 +103,9 @@ void RepeatGuards(Optimizer &optimizer, unique_ptr<LogicalOperator> &plan) {
 }
 
 void SimplifyConditions(ClientContext &context, vector<unique_ptr<Expression>> &conditions) {
+	for (auto &condition : conditions) {
+		UsePlainLikes(context, condition);
+	}
 	auto binder = Binder::CreateBinder(context);
 	Optimizer optimizer(*binder, context);
 	unique_ptr<LogicalOperator> filter = make_uniq<LogicalFilter>();

@@ -18,12 +18,12 @@ package struct TextShape: Sendable {
         package var items: Range<Int>
         /// The items of IN, or of an array under ANY or ALL. Repeating one changes nothing.
         package var isList: Bool = false
-        /// It is a whole operand of a comparison, a limit, or a typed string. Elsewhere DuckDB's dialect may choose a
-        /// type or a function by a literal's value.
+        /// It is a whole operand of a comparison, a limit, or a typed string, and in no select list. Elsewhere DuckDB's
+        /// dialect may choose a type, a function or a column's name by a literal's value.
         package var isCompared: Bool = false
         /// It is the text of an interval, which each dialect reads by its own rules.
         package var isInterval: Bool = false
-        /// It is in GROUP BY, ORDER BY or PARTITION BY, where an expression may have to repeat another.
+        /// It is in GROUP BY, ORDER BY, PARTITION BY or DISTINCT ON, where an expression may have to repeat another.
         package var isKey: Bool = false
         var bytes: Range<Int>
         /// The bytes of the type before a string, as in DATE '…'.
@@ -100,9 +100,11 @@ package struct TextShape: Sendable {
         -> [(Literal, Int)]
     {
         var (sources, shared): ([(Literal, Int)], [Literal: Int]) = ([], [:])
-        // The binder knows two expressions for the same only if they have the same parameters.
-        let keys = Set(slots.indices.filter { slots[$0].isKey && widths[$0] > 0 }.flatMap { literals[slots[$0].items] })
+        // The binder knows two expressions for the same only if they have the same parameters. Equal strings may have
+        // different types, so they cannot share one, and stay in the text.
+        let keys = Set<Literal>(slots.filter(\.isKey).flatMap { literals[$0.items] })
         for (index, slot) in slots.enumerated() where widths[index] > 0 {
+            guard !literals[slot.items].contains(where: { $0.isString && keys.contains($0) }) else { continue }
             var words: [UInt8] = []
             for item in 0..<widths[index] {
                 let literal: Literal = literals[min(slot.items.lowerBound + item, slot.items.upperBound - 1)]
@@ -130,6 +132,8 @@ package struct TextShape: Sendable {
 
 extension TextShape.Literal {
     package var isParameter: Bool { if case .parameter = self { true } else { false } }
+
+    fileprivate var isString: Bool { if case .string = self { true } else { false } }
 
     fileprivate var kind: UInt8 {
         switch self {

@@ -6,9 +6,10 @@ struct ValueScanner {
     let tokens: Range<Int>
     private(set) var literals: [TextShape.Literal] = []
     private(set) var slots: [TextShape.Slot] = []
-    /// The depth of brackets, and that of the innermost BY whose clause has not ended.
+    /// The depth of brackets, and those of the lists of keys and the select lists that have not ended.
     private var depth: Int = 0
     private var keyDepths: [Int] = []
+    private var outputDepths: [Int] = []
 
     private static let commands: [String] = ["select", "with", "insert", "update", "delete"]
     /// Words that an operand may follow.
@@ -17,6 +18,7 @@ struct ValueScanner {
         "offset", "returning", "on", "case", "having", "zone",
     ]
     private static let keyClauseEnds: [String] = ["having", "limit", "offset", "select", "returning"]
+    private static let outputStarts: [String] = ["select", "pivot", "unpivot"]
     private static let comparisons: [String] = ["=", "<", ">", "<=", ">=", "<>", "!="]
     private static let stringTypes: [String] = ["date", "timestamp", "timestamptz", "interval", "uuid"]
     private static let intervalUnits: [String] = [
@@ -29,18 +31,20 @@ struct ValueScanner {
     /// False if the statement has no values that parameters could stand for.
     mutating func scan() -> Bool {
         guard let first = tokens.first, Self.commands.contains(where: { isWord(first, $0) }) else { return false }
-        var place: Int = first + 1
+        var place: Int = first
         while place < tokens.upperBound {
             let token: Token = text.tokens[place]
             switch token.kind {
             case .namedParameter, .unterminated, .other: return false
             case .leftParen, .leftBracket:
                 depth += 1
+                if isWord(place - 1, "on"), isWord(place - 2, "distinct") { keyDepths.append(depth) }
                 place = addList(after: place) ?? place
             case .rightParen, .rightBracket:
                 depth -= 1
                 if keyDepths.last ?? depth > depth { keyDepths.removeLast() }
-            case .word: noteClause(at: place)
+                if outputDepths.last ?? depth > depth { outputDepths.removeLast() }
+            case .word where kind(at: place - 1) != .dot && !isWord(place - 1, "as"): noteClause(at: place)
             case .parameter: guard addValue(at: place) else { return false }
             case .integer, .number, .string: _ = addValue(at: place)
             default: break
@@ -56,6 +60,11 @@ struct ValueScanner {
             if keyDepths.last != depth { keyDepths.append(depth) }
         } else if keyDepths.last == depth, Self.keyClauseEnds.contains(where: { isWord(place, $0) }) {
             keyDepths.removeLast()
+        }
+        if outputDepths.last != depth {
+            if Self.outputStarts.contains(where: { isWord(place, $0) }) { outputDepths.append(depth) }
+        } else if isWord(place, "where") || isWord(place, "from") && !isWord(place - 1, "distinct") {
+            outputDepths.removeLast()
         }
     }
 
@@ -75,7 +84,7 @@ struct ValueScanner {
         // In INTERVAL '1' DAY the unit belongs to the literal.
         if slot.isInterval, isUnit(at: prefix == nil ? place + 3 : place + 1) { return false }
         let isTyped: Bool = type.map { type in Self.stringTypes.contains { isWord(type, $0) } } ?? false
-        (slot.isCompared, slot.isKey) = (isTyped || isCompared(item), !keyDepths.isEmpty)
+        (slot.isCompared, slot.isKey) = (outputDepths.isEmpty && (isTyped || isCompared(item)), !keyDepths.isEmpty)
         literals.append(item.literal)
         slots.append(slot)
         return true
@@ -103,7 +112,7 @@ struct ValueScanner {
         let range: Range<Int> = literals.count..<literals.count + items.count
         slots.append(
             TextShape.Slot(
-                items: range, isList: true, isCompared: true, isKey: !keyDepths.isEmpty,
+                items: range, isList: true, isCompared: outputDepths.isEmpty, isKey: !keyDepths.isEmpty,
                 bytes: text.span(open + 1, end),
                 itemCast: cast))
         literals += items
@@ -144,6 +153,8 @@ struct ValueScanner {
                 return nil
             }
         }
+        // The least integer is a bigint behind a further sign.
+        guard value != 1 << 31 else { return nil }
         if isNegative { value = -value }
         guard let point else { return .integer(value) }
         return .decimal(value, digits: UInt8(token.range.count - 1), scale: UInt8(token.end - point - 1))
@@ -174,8 +185,12 @@ struct ValueScanner {
     private func isOperand(_ item: Item) -> Bool {
         guard ![.leftParen, .leftBracket, .dot, .colon].contains(kind(at: item.last + 1)), opensOperand(item.first - 1)
         else { return false }
-        // A number that stands alone may be the place of a column, also in brackets, as in DISTINCT ON (1).
-        guard case .integer = item.literal, !keyDepths.isEmpty || isWord(item.first - 2, "on") else { return true }
+        // A call with one string may be a cast, as in date('…').
+        if case .string = item.literal, kind(at: item.first - 1) == .leftParen, kind(at: item.last + 1) == .rightParen {
+            return kind(at: item.first - 2) == .comma || ["values", "any", "all"].contains { isWord(item.first - 2, $0) }
+        }
+        // A number that stands alone may be the place of a column, also in brackets.
+        guard case .integer = item.literal, !keyDepths.isEmpty else { return true }
         return kind(at: item.first - 1) == .symbol || kind(at: item.last + 1) == .symbol
     }
 

@@ -34,10 +34,13 @@ package struct LiftedStatement: Sendable {
         guard values.count == types.count else { return nil }
     }
 
-    /// The types that the client is told. nil if it has a parameter that the text does not name.
+    /// The types that the client is told. nil if it has a parameter that the text does not name, or uses in two types.
     package func clientTypes(planned: [DataType], given: [DataType?]) -> [DataType]? {
         var types: [DataType?] = given
         for (place, number) in clientNumbers {
+            guard clientNumbers.first(where: { $0.number == number }).map({ planned[$0.place] }) == planned[place]
+                || number <= given.count && given[number - 1] != nil
+            else { return nil }
             types += repeatElement(nil, count: max(number - types.count, 0))
             // A declared numeric gets the digits that the plan has found for it.
             if types[number - 1]?.isDecimal != false { types[number - 1] = planned[place] }
@@ -106,18 +109,25 @@ extension TextShape.Literal {
         case (.integer(let number), .bigInt): return .integer(number)
         case (.decimal(let number, _, let scale), .decimal(let width, let wanted)):
             return scale == wanted ? .decimal(Int128(number), width: width, scale: scale) : nil
-        case (.string(let text), .varchar): return text.momentWord == nil ? .string(text) : nil
+        case (.string(let text), .varchar): return Self.isPlain(text) ? .string(text) : nil
         case (.string(let text), .timestamp), (.string(let text), .timestampTZ):
             guard let hasZone = Self.namesZone(text), !hasZone || type == .timestampTZ,
                 let zone = hasZone || type == .timestamp ? .utc : zone.flatMap(TimeZone.init(named:))
             else { return nil }
             return try? TemporalInput(zone: zone).value(text, type)
         case (.string(let text), .list(let item)) where [.smallInt, .integer, .bigInt, .uuid, .varchar].contains(item):
-            return try? ValueInput(zone: .utc).value(text, type)
+            // A constant's type has as many dimensions as its text.
+            guard text.first == "{", !text.dropFirst().contains("{"),
+                case .list(let items)? = try? ValueInput(zone: .utc).value(text, type)
+            else { return nil }
+            return items.allSatisfy { $0.text.map(Self.isPlain) ?? true } ? .list(items) : nil
         case (.string(let text), _): return literalValue(text, type)
         default: return nil
         }
     }
+
+    /// Whether trailing blanks count is decided for a constant, by what it meets.
+    private static func isPlain(_ text: String) -> Bool { text.momentWord == nil && text.utf8.last != UInt8(ascii: " ") }
 
     /// nil unless the text is an ISO date or time, which every dialect and DateStyle reads alike.
     private static func namesZone(_ text: String) -> Bool? {

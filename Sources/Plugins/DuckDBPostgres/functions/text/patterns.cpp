@@ -1,4 +1,5 @@
 // regexp_… , substring(… FROM pattern), LIKE, SIMILAR TO and ~.
+#include "plain_likes.hpp"
 #include "citext.hpp"
 #include "like_lists.hpp"
 #include "../binding.hpp"
@@ -333,6 +334,22 @@ constexpr char ALL_MATCHES[] = "lbx_regexp_matches";
 constexpr char SPLIT_AT_MATCHES[] = "regexp_split_to_array";
 
 } // namespace
+
+void UsePlainLikes(ClientContext &context, unique_ptr<Expression> &expression) {
+	ExpressionIterator::EnumerateChildren(*expression, [&](unique_ptr<Expression> &part) { UsePlainLikes(context, part); });
+	if (expression->GetExpressionClass() != ExpressionClass::BOUND_FUNCTION) {
+		return;
+	}
+	auto &call = expression->Cast<BoundFunctionExpression>();
+	for (auto &names : LIKES) {
+		auto pattern = call.function.name == names.escaped ? KnownText(context, *call.children[1]) : std::nullopt;
+		if (pattern && pattern->find('\\') == string::npos && KnownText(context, *call.children[2]) == "\\") {
+			call.children.pop_back();
+			expression = EngineCall(context, names.plain, std::move(call.children));
+			return;
+		}
+	}
+}
 
 // x LIKE ANY (a) and its kin, by the names that the rewriter gives them.
 static void AddArrayMatches(Functions &functions) {
