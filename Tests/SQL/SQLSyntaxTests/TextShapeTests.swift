@@ -36,7 +36,10 @@ import Testing
         ("SELECT a WHERE b > DATE '2025-01-01'", "SELECT a WHERE b > CAST($1 AS DATE)"),
         ("SELECT a > 5, 1 GROUP BY a > 5, 2", "SELECT a > $1 , $2 GROUP BY a > $1 , 2"),
         ("SELECT a WHERE b = $2 AND c = 7 AND d = $2", "SELECT a WHERE b = $1 AND c = $2 AND d = $1"),
-        ("SELECT a || 'x' WHERE b = 'x' AND c = 'y' GROUP BY a || 'x'", "SELECT a || 'x' WHERE b = 'x' AND c = $1 GROUP BY a || 'x'"),
+        (
+            "SELECT a || 'x' WHERE b = 'x' AND c = 'y' GROUP BY a || 'x'",
+            "SELECT a || 'x' WHERE b = 'x' AND c = $1 GROUP BY a || 'x'"
+        ),
         ("SELECT DISTINCT ON (a, 2) a WHERE b = 1", "SELECT DISTINCT ON (a, 2) a WHERE b = $1"),
         ("SELECT a WHERE b = 1 ORDER BY q.offset, 2", "SELECT a WHERE b = $1 ORDER BY q.offset, 2"),
         ("UPDATE t SET a = 'x' WHERE id = 1", "UPDATE t SET a = $1 WHERE id = $2"),

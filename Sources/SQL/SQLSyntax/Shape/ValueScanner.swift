@@ -187,7 +187,8 @@ struct ValueScanner {
         else { return false }
         // A call with one string may be a cast, as in date('…').
         if case .string = item.literal, kind(at: item.first - 1) == .leftParen, kind(at: item.last + 1) == .rightParen {
-            return kind(at: item.first - 2) == .comma || ["values", "any", "all"].contains { isWord(item.first - 2, $0) }
+            return kind(at: item.first - 2) == .comma
+                || ["values", "any", "all"].contains { isWord(item.first - 2, $0) }
         }
         // A number that stands alone may be the place of a column, also in brackets.
         guard case .integer = item.literal, !keyDepths.isEmpty else { return true }

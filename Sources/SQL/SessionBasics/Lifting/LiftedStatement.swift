@@ -38,8 +38,9 @@ package struct LiftedStatement: Sendable {
     package func clientTypes(planned: [DataType], given: [DataType?]) -> [DataType]? {
         var types: [DataType?] = given
         for (place, number) in clientNumbers {
-            guard clientNumbers.first(where: { $0.number == number }).map({ planned[$0.place] }) == planned[place]
-                || number <= given.count && given[number - 1] != nil
+            guard
+                clientNumbers.first(where: { $0.number == number }).map({ planned[$0.place] }) == planned[place]
+                    || number <= given.count && given[number - 1] != nil
             else { return nil }
             types += repeatElement(nil, count: max(number - types.count, 0))
             // A declared numeric gets the digits that the plan has found for it.
@@ -127,7 +128,9 @@ extension TextShape.Literal {
     }
 
     /// Whether trailing blanks count is decided for a constant, by what it meets.
-    private static func isPlain(_ text: String) -> Bool { text.momentWord == nil && text.utf8.last != UInt8(ascii: " ") }
+    private static func isPlain(_ text: String) -> Bool {
+        text.momentWord == nil && text.utf8.last != UInt8(ascii: " ")
+    }
 
     /// nil unless the text is an ISO date or time, which every dialect and DateStyle reads alike.
     private static func namesZone(_ text: String) -> Bool? {

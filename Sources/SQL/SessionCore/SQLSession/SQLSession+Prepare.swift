@@ -36,7 +36,7 @@ extension SQLSession {
             server.counters.knownTexts.add()
             return known
         }
-        let lookup = lookUpCached(statement, parameterTypes)
+        let lookup = KnownStatements(session: self).lookUp(statement, parameterTypes)
         if let known = lookup?.known {
             recent?.keep(known, settings, relations: relations)
             return known
@@ -48,11 +48,11 @@ extension SQLSession {
 
     /// `prepare` in the middle of another call.
     func knownOrPlanned(_ statement: StatementText, _ types: [DataType?]) async throws(LeibrixError) -> PreparedStatement {
-        let lookup = lookUpCached(statement, types)
+        let lookup = KnownStatements(session: self).lookUp(statement, types)
         return if let known = lookup?.known { known } else { try await planAndKeep(statement, types, lookup) }
     }
 
-    private func planAndKeep(_ statement: StatementText, _ types: [DataType?], _ lookup: CacheLookup?)
+    private func planAndKeep(_ statement: StatementText, _ types: [DataType?], _ lookup: KnownStatements.Lookup?)
         async throws(LeibrixError) -> PreparedStatement
     {
         let isOutermost = planning == nil
@@ -75,7 +75,7 @@ extension SQLSession {
         let source = PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis)
         let prepared = try await plan(parsed, statement, types).made(of: source)
         measured = prepared.object as? SessionPlan
-        if let lookup { await keep(prepared, lookup) }
+        if let lookup { await KnownStatements(session: self).keep(prepared, lookup) }
         return prepared
     }
 

@@ -336,7 +336,8 @@ constexpr char SPLIT_AT_MATCHES[] = "regexp_split_to_array";
 } // namespace
 
 void UsePlainLikes(ClientContext &context, unique_ptr<Expression> &expression) {
-	ExpressionIterator::EnumerateChildren(*expression, [&](unique_ptr<Expression> &part) { UsePlainLikes(context, part); });
+	ExpressionIterator::EnumerateChildren(*expression,
+	                                      [&](unique_ptr<Expression> &part) { UsePlainLikes(context, part); });
 	if (expression->GetExpressionClass() != ExpressionClass::BOUND_FUNCTION) {
 		return;
 	}

@@ -5,9 +5,9 @@ package import Columnar
 internal import DuckDBKit
 internal import SQLSyntax
 
-extension SQLSession {
+struct KnownStatements {
     /// A statement looked up: what is known, or what to keep it under.
-    struct CacheLookup {
+    struct Lookup {
         var known: PreparedStatement?
         let key: StatementCache.Key
         let versions: StatementCache.Versions
@@ -18,11 +18,18 @@ extension SQLSession {
         var widths: TextShape.Widths?
     }
 
+    let session: SQLSession
+
+    private var server: SQLServer { session.server }
+    private var derived: DerivedSettings { session.derived }
+
     /// nil in a failed block, and where the transaction's own definitions decide.
-    func lookUpCached(_ statement: StatementText, _ types: [DataType?]) -> CacheLookup? {
-        guard !transaction.isFailed, work.definitions == 0, statement.sql.utf8.count <= SessionLimits.parsedBytesMax else { return nil }
+    func lookUp(_ statement: StatementText, _ types: [DataType?]) -> Lookup? {
+        guard !session.transaction.isFailed, session.work.definitions == 0,
+            statement.sql.utf8.count <= SessionLimits.parsedBytesMax
+        else { return nil }
         let key = StatementCache.Key(.prepared, statement.sql, derived.profile, clientTypes: types)
-        var lookup = CacheLookup(key: key, versions: .init(relations: server.relationVersion, tables: planVersion))
+        var lookup = Lookup(key: key, versions: .init(relations: server.relationVersion, tables: session.planVersion))
         if case (.statement(var known), let isCurrent)? = server.statements.find(key, at: lookup.versions) {
             if !isCurrent {
                 known = known.made(of: PlanSource(sql: statement.sql, clientTypes: types, basis: derived.basis))
@@ -54,13 +61,13 @@ extension SQLSession {
     }
 
     private func shape(of statement: StatementText) -> TextShape? {
-        guard let split = recentQuery?.split,
+        guard let split = session.recentQuery?.split,
             let place = split.statements.firstIndex(where: { $0.offset == statement.offset && $0.sql == statement.sql })
         else { return (try? SQLText(statement.sql)).flatMap { TextShape($0, tokens: 0..<$0.tokens.count - 1) } }
         return TextShape(split.text, tokens: split.tokens[place])
     }
 
-    private func findLifted(_ statement: StatementText, _ lookup: inout CacheLookup) {
+    private func findLifted(_ statement: StatementText, _ lookup: inout Lookup) {
         guard let shape = lookup.shape else { return }
         // A point plan is found without writing its text.
         if case .statement(let inner)? = server.statements.find(.point(of: shape, lookup.key), at: lookup.versions)?
@@ -87,7 +94,7 @@ extension SQLSession {
     }
 
     private func liftedText(
-        _ shape: TextShape, _ widths: TextShape.Widths, _ history: ShapeHistory, _ lookup: CacheLookup
+        _ shape: TextShape, _ widths: TextShape.Widths, _ history: ShapeHistory, _ lookup: Lookup
     )
         -> (TextShape.Parameterized, StatementCache.Key)
     {
@@ -100,7 +107,7 @@ extension SQLSession {
     }
 
     private func lifted(
-        _ statement: StatementText, _ lookup: CacheLookup, _ inner: PreparedStatement,
+        _ statement: StatementText, _ lookup: Lookup, _ inner: PreparedStatement,
         _ literals: some Sequence<TextShape.Literal>, _ widths: TextShape.Widths, isForIndex: Bool
     ) -> PreparedStatement? {
         guard let plan = inner.sessionPlan,
@@ -122,8 +129,9 @@ extension SQLSession {
     }
 
     /// Keeps what was planned, and plans its text with parameters too once its shape has come back.
-    func keep(_ prepared: PreparedStatement, _ lookup: CacheLookup) async {
-        guard work.definitions == 0, planVersion == lookup.versions.tables, let plan = prepared.sessionPlan,
+    func keep(_ prepared: PreparedStatement, _ lookup: Lookup) async {
+        guard session.work.definitions == 0, session.planVersion == lookup.versions.tables,
+            let plan = prepared.sessionPlan,
             plan.isForAll
         else { return }
         // The shape of a statement by key is worth keeping, and its constants are not.
@@ -157,7 +165,7 @@ extension SQLSession {
             && prepared.declaredParameters.isEmpty
     }
 
-    private func keep(text prepared: PreparedStatement, _ lookup: CacheLookup) {
+    private func keep(text prepared: PreparedStatement, _ lookup: Lookup) {
         let key: StatementCache.Key? = prepared.enginePlan == nil ? nil : lookup.sharedKey
         server.statements.keep(
             .statement(prepared), for: key ?? lookup.key, at: lookup.versions, plan: prepared.enginePlan)
@@ -170,7 +178,7 @@ extension SQLSession {
     {
         guard var parsed = try? ParsedQuery(sql) else { return nil }
         if let query = prepared.enginePlan { parsed = ParsedQuery(parsed, standingFor: query.parsed) }
-        guard let inner = try? await self.plan(parsed, StatementText(sql: sql), types), inner.gives(prepared.outcome)
+        guard let inner = try? await session.plan(parsed, StatementText(sql: sql), types), inner.gives(prepared.outcome)
         else { return nil }
         if plan.isForIndex { return if case .point? = inner.sessionPlan { inner } else { nil } }
         return inner.enginePlan != nil && inner.sessionPlan?.isForAll == true ? inner : nil
@@ -180,7 +188,8 @@ extension SQLSession {
 extension StatementContext {
     /// nil unless a text with parameters would serve this one.
     package func liftedPlan(of sql: String, _ types: [DataType?]) -> StatementPlan? {
-        let plan: StatementPlan? = session.lookUpCached(StatementText(sql: sql), types)?.known?.sessionPlan
+        let plan: StatementPlan? = KnownStatements(session: session).lookUp(StatementText(sql: sql), types)?.known?
+            .sessionPlan
         return if case .lifted? = plan { plan } else { nil }
     }
 }
