@@ -138,8 +138,7 @@ package final class ServerParts: Sendable {
             own, configuration, homeDirectory, datasets, principals, rules, metrics, quotas, home: nil)
         self.home = home
         guard let streams = home.streams else { throw LeibrixError(.internal, "the first database has no streams") }
-        self.streams = streams
-        sql = home.sql
+        (self.streams, sql) = (streams, home.sql)
         let processes = try Self.processes(configuration, isolation, principals, rules, home.sql, quotas, cluster)
         self.processes = processes
         cpu = ProcessCPU(quotas)

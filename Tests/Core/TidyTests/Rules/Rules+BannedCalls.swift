@@ -30,7 +30,8 @@ extension Rules {
         + calls(["exit", "abort"], top.union(composers), "a LeibrixError")
         + calls(["fatalError"], [], "a LeibrixError, or precondition for a broken invariant")
         + calls(
-            ["getenv", "setenv"], composers.union(["Platform", "StoredSubqueries", "leibrix-cli"]), "the configuration")
+            ["getenv", "setenv"], composers.union(["Platform", "Scheduling", "StoredSubqueries", "leibrix-cli"]),
+            "the configuration")
         + calls(["pthread_create"], ["Platform", "Reactor"], "Platform.BlockingPool")
 
     /// Names of libc that are also good names for functions of ours: banned where a file imports libc at all.
