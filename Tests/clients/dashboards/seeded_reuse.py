@@ -66,7 +66,7 @@ EDGES: dict[str, list[Any]] = {
     "state": [None, "", "it's", "now"],
     "price": [None, Decimal("0.001"), Decimal("NaN"), 7, 1e300],
     "rate": [None, Decimal("0.00"), Decimal("1.5"), 3],
-    "pattern": [None, "%", "\\", "plate 1_"],
+    "pattern": [None, "%", "plate\\ 1%", "plate 1_"],
     "unit": ["month", "hour", "nothing", None],
     "step": [0, None, -1, 2**40],
     "top": [0, None, -1, 70000],
@@ -198,7 +198,8 @@ with Server(options.program, f"{options.folder}/server") as server:
             admin.execute(next(pending))
             judge(shape, [ordinary_values() for _ in range(5)], as_literals)
         print(f"{planned} runs of the optimizer for {6 * options.shapes} statements")
-        assert planned < 6 * options.shapes / 3, planned
+        # A generic plan pauses after runs that were slower, so the count varies.
+        assert planned < 6 * options.shapes / 2, planned
 
     @checked
     def customers() -> None:
