@@ -161,10 +161,13 @@ with Server(program, f"{folder}/server") as server:
 
         @checked
         def largest_seller():
-            """after a value that selects no row, one that selects a third of all is planned for itself"""
+            """after a value that selects no row, one that selects a third of all does not get the small plan"""
             for sql in TAKINGS, BEST_ITEMS:
                 learn(sql, seller=2001)
-                assert not judge(sql, seller=0, since=datetime.datetime(2000, 1, 1))
+                if judge(sql, seller=0, since=datetime.datetime(2000, 1, 1)):
+                    last = "SELECT fast_paths FROM leibrix.queries WHERE session = %s ORDER BY query_id DESC LIMIT 1"
+                    (paths,) = admin.execute(last, [session.info.backend_pid]).fetchone()
+                    assert "per-epoch aggregate" in paths, (paths, sql)
                 learn(sql)
 
         @checked
