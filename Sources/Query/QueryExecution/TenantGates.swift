@@ -69,7 +69,10 @@ package final class TenantGates: Sendable {
     {
         let (owner, runningMax, role): (String, Int, Int) = (limit.owner, limit.runningMax, control.meter?.turnKey ?? 0)
         let error = await withCheckedContinuation { (continuation: CheckedContinuation<LeibrixError?, Never>) in
-            enum Decision { case run, wait(UInt64), full }
+            enum Decision {
+                case run, full
+                case wait(UInt64)
+            }
             let decision = state.withLock { state -> Decision in
                 if state.gates[owner, default: Gate()].running < runningMax {
                     state.gates[owner, default: Gate()].running += 1
@@ -84,7 +87,8 @@ package final class TenantGates: Sendable {
             switch decision {
             case .run: continuation.resume(returning: nil)
             case .full:
-                continuation.resume(returning: LeibrixError(
+                continuation.resume(
+                    returning: LeibrixError(
                         .queueFull, "\(limit.owner) has \(runningMax) statements running and \(queueMax) waiting",
                         hint:
                             "Try again later, or ask an administrator to raise its concurrency\(limit.kind == .tenant ? " or queue" : "")."

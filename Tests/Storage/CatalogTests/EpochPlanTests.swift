@@ -71,6 +71,15 @@ import Testing
 @Suite struct SchemaChangeTests {
     private let old = [ColumnDefinition("id", .integer), ColumnDefinition("price", .decimal(width: 9, scale: 2))]
 
+    @Test func paddingIsIncompatible() {
+        let text = ColumnDefinition("code", .varchar)
+        var padded = text
+        padded.declared = .init(oid: 1042, modifier: 9)
+        let change = SchemaChange.incompatible(reason: "column \"code\" changed from or to char(n)")
+        #expect(SchemaChange.between(dataset: [text], source: [padded]) == change)
+        #expect(SchemaChange.between(dataset: [padded], source: [text]) == change)
+    }
+
     @Test func addedAndWidenedColumnsAreCompatible() {
         let new = [
             ColumnDefinition("note", .varchar), ColumnDefinition("price", .decimal(width: 12, scale: 2)), ColumnDefinition("ID", .bigInt),
@@ -88,14 +97,5 @@ import Testing
         #expect(reason([old[0]])?.contains("price") == true)
         #expect(reason([old[0], ColumnDefinition("price", .varchar)])?.contains("VARCHAR") == true)
         #expect(reason([old[0], ColumnDefinition("price", .decimal(width: 9, scale: 3))]) != nil)
-    }
-
-    @Test func paddingIsIncompatible() {
-        let text = ColumnDefinition("code", .varchar)
-        var padded = text
-        padded.declared = .init(oid: 1042, modifier: 9)
-        let change = SchemaChange.incompatible(reason: "column \"code\" changed from or to char(n)")
-        #expect(SchemaChange.between(dataset: [text], source: [padded]) == change)
-        #expect(SchemaChange.between(dataset: [padded], source: [text]) == change)
     }
 }

@@ -112,7 +112,8 @@ with Cluster(*sys.argv[1:3]) as cluster:
             nonlocal sent
             for _ in cluster.one_free_replica("acme", "t"):
                 sent += sum(bool(client.execute("SELECT max(n) FROM t")) for client in clients.values())
-            return one(acme, "SELECT count(DISTINCT worker) FROM leibrix.cluster_usage WHERE application = 'counted'") == 2
+            workers = "SELECT count(DISTINCT worker) FROM leibrix.cluster_usage WHERE application = 'counted'"
+            return one(acme, workers) == 2
 
         until(reaches_both)
         counts = "SELECT sum(statements), sum(failures) FROM leibrix.usage WHERE application = 'counted'"

@@ -47,7 +47,7 @@ with Server(program, f"{folder}/account", "--result-cache=0", "--rerun-cpu=0") a
 
         wait_until(is_ready, "a rollup")
         visits.judge(admin, TILE.format("x"), "rollup")
-        listed = "SELECT kind, relation, spent_ms > 0, uses > 0 FROM leibrix.learning WHERE kind LIKE 'rollup%' ORDER BY 1"
+        listed = "SELECT kind, relation, spent_ms > 0, uses > 0 FROM leibrix.learning WHERE kind LIKE 'rollup%'"
         rows = set(admin.execute(listed).fetchall())
         assert rows >= {("rollup", "visits", True, True), ("rollup advice", "visits", True, False)}, rows
 

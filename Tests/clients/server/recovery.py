@@ -218,7 +218,7 @@ def heads(tenant):
 
 @checked
 def closed_head():
-    """after a shutdown no write is taken until the archive knows of the start, nor in a new database, but after a crash it is"""
+    """writes wait until the archive knows of the start, after a shutdown and in a new database, not after a crash"""
     server = primary("main")
     execute(server, "CREATE TABLE t AS SELECT 1 AS n", "CREATE SOURCE s (n int)")
     stop(server)

@@ -146,7 +146,7 @@ with postgres("wal_level=logical") as (source, _):
 
         @checked
         def outage():
-            """a session is warned once of rights that cannot be read, and each statement of a mirror without a source"""
+            """a session is warned once of rights that cannot be read, each statement of a mirror without a source"""
             reads = "SELECT count(*) FROM listed", "SELECT firm FROM mirrored WHERE id = 1"
             equal(warnings(connect("bi"), reads[0]), "")
             sessions = connect("bi"), server.connect("admin")

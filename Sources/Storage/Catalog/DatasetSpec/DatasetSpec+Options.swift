@@ -2,15 +2,17 @@ public import Base
 internal import Columnar
 
 extension DatasetSpec {
-    public static let optionNames = [
-        "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions", "snapshot", "shard_by", "shards",
-        "dialect", "on_limit", "private", "tail", "spread", filteredRowsOption, statisticsOption, schemaChangeOption,
-        PostgresOptions.typesOption, PostgresOptions.clockOption,
+    public static let optionNames =
+        [
+            "time_column", "granularity", "refresh", "retain", "replicas", "fallback", "start", "end", "dimensions",
+            "snapshot", "shard_by", "shards", "dialect", "on_limit", "private", "tail", "spread", filteredRowsOption,
+            statisticsOption, schemaChangeOption, PostgresOptions.typesOption, PostgresOptions.clockOption,
         ] + DatasetQuality.optionNames
     /// What ALTER DATASET sets in place. The others decide what the epochs are, and need a new version.
-    public static let alterableNames = [
-        "refresh", "retain", "replicas", "fallback", "on_limit", "tail", filteredRowsOption, statisticsOption,
-        schemaChangeOption,
+    public static let alterableNames =
+        [
+            "refresh", "retain", "replicas", "fallback", "on_limit", "tail", filteredRowsOption, statisticsOption,
+            schemaChangeOption,
         ] + DatasetQuality.optionNames
     package static let filteredRowsOption: String = "accept_filtered_rows"
     package static let statisticsOption: String = "trust_statistics"

@@ -17,6 +17,7 @@ extension Rules {
         "Leibrix", "ServerConfiguration", "LeibrixServer", "TenantRole", "ClusterRoles", "LeibrixUp",
         "EngineStatements",
     ]
+    private static let withTestLimits: Set<String> = ["Scheduling", "StoredSubqueries"]
     private static let sleeps = ["usleep", "nanosleep", "sleep", "Thread.sleep", "Task.sleep"]
 
     static let banned: [BannedCall] =
@@ -30,8 +31,7 @@ extension Rules {
         + calls(["exit", "abort"], top.union(composers), "a LeibrixError")
         + calls(["fatalError"], [], "a LeibrixError, or precondition for a broken invariant")
         + calls(
-            ["getenv", "setenv"], composers.union(["Platform", "Scheduling", "StoredSubqueries", "leibrix-cli"]),
-            "the configuration")
+            ["getenv", "setenv"], composers.union(withTestLimits).union(["Platform", "leibrix-cli"]), "a setting")
         + calls(["pthread_create"], ["Platform", "Reactor"], "Platform.BlockingPool")
 
     /// Names of libc that are also good names for functions of ours: banned where a file imports libc at all.
