@@ -17,8 +17,8 @@ program, folder = sys.argv[1:]
 # The whole CPU as the budget, so that every shape's first run is checked.
 OPTIONS = "--rerun-cpu=100", "--auto-rollups=false"
 TOP = "SELECT page, count(*) AS n FROM visits GROUP BY 1 ORDER BY 2 DESC"
-# Without that rewrite, a join index is built anew when a key has changed.
-NO_EXTENDING = "SET disabled_rewrites = 'index of a dimension''s changes'"
+# Without the first, a join index is built anew when a key has changed. The second would be cheaper than a plain plan.
+NO_EXTENDING = "SET disabled_rewrites = 'index of a dimension''s changes, generic plan'"
 CHANGE_PAGES = "UPDATE pages SET n = n + 1, page = page || repeat('x', id - 20) WHERE id IN (20, 21)"
 VERDICTS = {
     "equal": [

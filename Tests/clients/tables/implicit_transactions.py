@@ -205,7 +205,7 @@ with Server(*sys.argv[1:3]) as server:
 
     @checked
     def undone_definitions():
-        """a failed message takes back its new views of tables and its roles, unless something lasting needs them"""
+        """a failed message takes back its new views of tables, its roles and its grants on streams"""
         admin.execute("CREATE SOURCE taps (n int)")
         admin.execute("CREATE MATERIALIZED VIEW earlier AS SELECT 1 AS n FROM members")
         for statements in [
@@ -218,7 +218,7 @@ with Server(*sys.argv[1:3]) as server:
             equal(outcome(message, admin, [*statements, "SELECT 1 / 0"]), "22012")
         views = "SELECT string_agg(matviewname::text, ' ' ORDER BY matviewname) FROM pg_matviews"
         roles = "SELECT string_agg(rolname::text, ' ') FROM pg_roles WHERE rolname IN ('granted', 'unused')"
-        equal([outcome(message, admin, [sql]) for sql in (views, roles)], ["earlier tapped", "granted"])
+        equal([outcome(message, admin, [sql]) for sql in (views, roles)], ["earlier tapped", None])
         equal(outcome(message, admin, ["CREATE ROLE unused", roles + " AND rolname = 'unused'"]), "unused")
 
 done()
