@@ -53,6 +53,18 @@ void PinInspectedTexts(const Slots &slots, const Expression &expression) {
 	});
 }
 
+// In `$1 = '' OR EXISTS (…)` only a plan for the value can leave out the subquery.
+void PinSwitches(const Slots &slots, const Expression &expression) {
+	bool is_choice = expression.GetExpressionType() == ExpressionType::CONJUNCTION_OR;
+	ExpressionIterator::EnumerateChildren(expression, [&](const Expression &part) {
+		if (!Slots::IsComputedFromSlots(part)) {
+			PinSwitches(slots, part);
+		} else if (is_choice) {
+			slots.Pin(part);
+		}
+	});
+}
+
 } // namespace
 
 void BeginOptimizerRun(RuleContext &context) {
@@ -68,6 +80,9 @@ void BeginOptimizerRun(RuleContext &context) {
 		}
 	});
 	EachExpression(*context.root, [&](Bound &expression) { PinInspectedTexts(*slots, *expression); });
+	if (AnyOperator(*context.root, [](LogicalOperator &op) { return JoinTypeOf(op) == JoinType::MARK; })) {
+		EachExpression(*context.root, [&](Bound &expression) { PinSwitches(*slots, *expression); });
+	}
 	FoldSlots(context);
 }
 
