@@ -162,10 +162,12 @@ with Server(program, folder, "--threads", "2") as server:
         ann, bob = server.connect("ann"), server.connect("bob")
         equal(one(ann, "SELECT run('SELECT max(h) FROM t WHERE random() < 2')"), 1)
         with ThreadPoolExecutor(1) as pool:
-            running = pool.submit(failure, ann.execute, ENDLESS)
+            # A cross product may never end its first task, and so never report progress.
+            scan = "SELECT max(hash(i)) FROM range(1000000000000000) r(i)"
+            running = pool.submit(failure, ann.execute, scan)
             try:
                 started = "SELECT count(*) FROM leibrix.queries WHERE progress IS NOT NULL AND query = %s"
-                until(lambda: one(server, started, ENDLESS))
+                until(lambda: one(server, started, scan))
                 bob.execute("SET statement_timeout = '200ms'")
                 for sql in "SELECT max(h) FROM t WHERE random() < 2", "INSERT INTO notes SELECT max(h) FROM t":
                     equal(refusal(bob, sql).sqlstate, "57014")
