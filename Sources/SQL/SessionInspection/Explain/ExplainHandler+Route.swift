@@ -13,7 +13,14 @@ extension ExplainHandler {
     func routeReport(_ plan: EnginePlan, _ parameters: [Value], isPoint: Bool, lifted: StatementPlan?)
         async throws(LeibrixError) -> SQLExecution
     {
-        let routed = try await context.dryRun(plan, parameters, isPoint: isPoint)
+        var routed = try await context.dryRun(plan, parameters, isPoint: isPoint)
+        var miss: String? = routed.planMiss
+        // Its plan and its result are kept under the text with parameters.
+        if routed.cached == nil, case .lifted(.engine(let inner), let own)? = lifted {
+            let shared = try await context.dryRun(inner, own.parameters(parameters), isPoint: false)
+            if miss != nil { miss = shared.planMiss }
+            if shared.cached != nil { routed = shared }
+        }
         let report = RouteReport(routed)
         let decision = report.decision
         let isSource = decision.route == .source
@@ -36,10 +43,6 @@ extension ExplainHandler {
         if case .fail(let refusal) = routed.nextStep { rows.append(("refused", refusal.error.message)) }
         rows += stages.enumerated().map { ("stage \($0 + 1)", $1) }
         rows += report.details(atMicros: context.server.clock.wallMicros())
-        var miss: String? = routed.planMiss
-        if miss != nil, case .lifted(.engine(let inner), let own)? = lifted {
-            miss = try await context.dryRun(inner, own.parameters(parameters), isPoint: false).planMiss
-        }
         if let miss, decision.route != .cache, !isSource { rows.append(("no kept plan", miss)) }
         if context.user.isAdministrator, context.profile.rowPolicies.isEmpty, let facts = routed.query {
             rows += context.server.engine.patchReport(of: facts)
