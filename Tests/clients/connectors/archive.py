@@ -230,6 +230,8 @@ with running:
     URL = "s3://logs/prod"
     if not ONLY or set(ONLY) - LONG - {"retention", "tenants"}:
         primary = start("primary", "--archive-url", URL, "--archive-backlog", "16MB", *PACE)
+        # It takes no writes before its archive has a head, and a new store may need longer than a start waits.
+        until(lambda: one(primary, "SELECT bool_and(state = 'RUNNING') FROM leibrix.archive"))
         follower = start("follower", "--follow", URL, "--archive-max-lag", "2s", *PACE)
 
     @checked
