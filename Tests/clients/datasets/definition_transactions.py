@@ -8,6 +8,7 @@ import sys
 from answers import rows, value
 from check import check, checked, done, equal, sized
 from lakes import duckdb
+from own_cluster import failure
 from own_server import Server, refusal
 from rights_swaps import READ_VIEW, SALES, SETUP, VIEW, answers, block, message, only_whole_states, pipeline
 from rights_swaps import policies, roles, swaps, views
@@ -122,6 +123,8 @@ with Server(program, folder) as server:
             ("ALTER TENANT firm SET (max_datasets = 3); ALTER TENANT firm SET (max_datasets = 4)", "22012"),
             ("GRANT SELECT ON scans TO rita", "22012"),
             ("ALTER SOURCE scans ADD COLUMN gate int", "25001"),
+            ("CREATE OR REPLACE SOURCE scans (id text)", "25001"),
+            ("CREATE OR REPLACE STREAM fresh AS SELECT * FROM scans", "22012"),
             ("DROP DATABASE ledger", "25001"),
             ("DROP SOURCE scans", "25001"),
         ]:
@@ -130,6 +133,25 @@ with Server(program, folder) as server:
         equal(value(rita, "SELECT sum(id) FROM sales"), 1)
         for sql in "DROP INDEX by_kind", "DROP ROLLUP totals":
             assert "does not exist" in str(refusal(admin, sql))
+
+    @checked
+    def _():
+        """nor does a failed pipeline, whose first statement cannot know of the others"""
+        admin.execute("ALTER DATASET costs ADD PRIMARY KEY (id)")
+        admin.execute("CREATE ROLLUP kept ON costs AS SELECT unit, count(*) FROM costs GROUP BY 1")
+        state = f"({DEFINITIONS}) UNION ALL SELECT name FROM leibrix.rollups WHERE origin = 'declared' ORDER BY 1"
+        before = rows(admin, state)
+        for sql in [
+            "ALTER DATASET sales ADD PRIMARY KEY (id)",
+            "ALTER DATASET sales ADD CHECK (id > 0)",
+            "ALTER DATASET costs DROP PRIMARY KEY",
+            "CREATE ROLLUP totals ON sales AS SELECT unit, sum(id) FROM sales GROUP BY 1",
+            "DROP ROLLUP kept",
+        ]:
+            equal((sql, failure(pipeline, admin, [sql, "SELECT 1 / 0"]).sqlstate), (sql, "22012"))
+            equal((sql, rows(admin, state)), (sql, before))
+        admin.execute("ALTER DATASET costs DROP PRIMARY KEY")
+        admin.execute("DROP ROLLUP kept")
 
     @checked
     def _():

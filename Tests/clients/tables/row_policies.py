@@ -278,7 +278,8 @@ def materialized_views():
         ana.execute("DROP VIEW mine")
         fails(ana, DENIED, f"CREATE MATERIALIZED VIEW mine AS TABLE {name}", f"DROP POLICY own ON {name}")
         fails(admin, "0A000", f"CREATE POLICY p ON {name} FOR INSERT WITH CHECK (true)")
-        run(admin, f"CREATE OR REPLACE MATERIALIZED VIEW {name} {query}; GRANT SELECT ON {name} TO PUBLIC")
+        run(admin, f"CREATE OR REPLACE MATERIALIZED VIEW {name} {query}")
+        run(admin, f"GRANT SELECT ON {name} TO PUBLIC")
         admin.execute(f"REFRESH MATERIALIZED VIEW {name}")
         equal(ids(bob, name), [2])
         for owner, wanted in ("bob", [1, 2, 3]), ("admin", [2]):

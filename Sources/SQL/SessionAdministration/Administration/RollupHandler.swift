@@ -23,7 +23,7 @@ struct RollupHandler: StatementWork {
                 return try refuse(
                     statement, LeibrixError(.undefinedObject, "rollup \"\(name.name)\" does not exist", hint: hint))
             }
-            try await datasets.setRollup(nil, named: name.name, on: owner)
+            try await set(nil, named: name.name, on: owner, datasets)
             return nil
         }
         guard owner == nil else {
@@ -46,8 +46,21 @@ struct RollupHandler: StatementWork {
                 position: target.position)
         }
         let rollup = DatasetSpec.Rollup(sql: sql, definition: try facts.rollupDefinition())
-        try await datasets.setRollup(rollup, named: name.name, on: key)
+        try await set(rollup, named: name.name, on: key, datasets)
         return nil
+    }
+
+    /// Alone it takes effect at once, and is undone if a pipeline goes on and fails.
+    private func set(
+        _ rollup: DatasetSpec.Rollup?, named name: String, on key: String, _ datasets: any DatasetAdministration
+    ) async throws(LeibrixError) {
+        let isImmediate: Bool = context.isOnlyChange
+        let earlier: DatasetSpec.Rollup? = (datasets as? any DatasetDefinitions)?.definition(of: key)?.rollups[name]
+        try await datasets.setRollup(rollup, named: name, on: key)
+        guard isImmediate else { return }
+        context.work.undo.steps.append { () async throws(LeibrixError) in
+            try await datasets.setRollup(earlier, named: name, on: key)
+        }
     }
 
     /// With IF EXISTS or IF NOT EXISTS the error is a notice.

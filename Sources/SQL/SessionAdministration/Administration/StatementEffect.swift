@@ -51,7 +51,9 @@ extension DatasetStatement {
             let (schema, name) = try context.names.split(create.name)
             let exists: Bool = context.names.isDataset(schema: schema ?? TableCatalog.publicSchema, name: name.name)
             return exists && !context.transaction.isBlock ? .commits : .transactional
-        case .changeKey: return context.isOnlyChange ? .immediate : .transactional
+        // Alone, a new key is checked and stored in one step, so that no refresh can make it fail.
+        case .changeKey(_, .add(let syntax)) where syntax.checkText == nil && context.isOnlyChange: return .immediate
+        case .changeKey: return .transactional
         case .rename, .move, .importDatasets, .importMirrors: return .commits
         }
     }

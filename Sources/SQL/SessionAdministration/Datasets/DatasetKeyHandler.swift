@@ -39,12 +39,15 @@ struct DatasetKeyHandler: StatementWork {
         let (keys, names) = (spec?.allConstraints ?? [], spec?.constraintNames ?? [])
         switch change {
         case .add(let syntax):
+            let isImmediate: Bool = context.isOnlyChange
             try await context.stoppable(waitsForLoad: true) { (check) async throws(LeibrixError) in
                 let datasets: any DatasetDefinitions = datasets.stoppable(by: check)
                 if let new = Self.check(syntax, of: dataset, taken: names) {
                     return try await datasets.addCheck(new, to: dataset.key)
                 }
-                try await datasets.addConstraint(resolve(syntax, of: dataset, beside: keys), to: dataset.key)
+                let key: DatasetConstraint = try resolve(syntax, of: dataset, beside: keys)
+                try await datasets.addConstraint(key, to: dataset.key)
+                if isImmediate { dropOnFailure(key, of: dataset) }
             }
         case .drop(let written?, _) where spec?.quality.checks.contains { $0.name == written.name } == true:
             try await datasets.dropCheck(written.name, of: dataset.key)
@@ -59,6 +62,13 @@ struct DatasetKeyHandler: StatementWork {
             try await datasets.dropConstraint(key.name, of: dataset.key)
         }
         return []
+    }
+
+    /// A pipeline may go on, and fail.
+    private func dropOnFailure(_ key: DatasetConstraint, of dataset: DatasetName) {
+        context.work.undo.steps.append { [stored = context.server.datasets] () async throws(LeibrixError) in
+            try await (stored as? any DatasetDefinitions)?.dropConstraint(key.name, of: dataset.key)
+        }
     }
 
     /// nil for a key.

@@ -150,7 +150,11 @@ package struct StreamHandler: StatementWork {
     ) async throws(LeibrixError) {
         try context.privileges.require(.create, onSchema: TableCatalog.publicSchema)
         try checkFree(name.last)
-        if orReplace, let old = host.object(object.name) { try context.privileges.requireOwner(old.owner, old.kind.rawValue.lowercased(), old.name) }
+        if orReplace, let old = host.object(object.name) {
+            try context.privileges.requireOwner(old.owner, old.kind.rawValue.lowercased(), old.name)
+            // Its state goes with the old one.
+            try context.requireLastOfMessage("CREATE OR REPLACE \(old.kind.rawValue)")
+        }
         do throws(LeibrixError) {
             if object.query != nil {
                 try await context.privileges.requireReadableInputs(object, host)
