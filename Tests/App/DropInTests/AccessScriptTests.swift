@@ -35,6 +35,17 @@ struct AccessScriptTests {
         #expect(!isGranted(script(relation)))
     }
 
+    @Test func grantsToPredefinedRolesAreListed() {
+        let lines = script(.init(name: orders, readers: ["ana", "pg_monitor"], columnReaders: [["pg_signal", "id"]]))
+        let leftOut = ["pg_monitor", "pg_signal"].map {
+            #"-- Left out, since \#($0) is a predefined role: SELECT ON "public"."orders""#
+        }
+        #expect(
+            lines.filter { $0.contains("SELECT") }.map(String.init) == leftOut + [
+                #"GRANT SELECT ON "public"."orders" TO "ana";"#
+            ])
+    }
+
     @Test func functionsOfPoliciesComeBeforeTheirCallers() {
         let functions: [SourceRights.Function] = [("a", "b()"), ("b", "1"), ("c", "1")].map { name, value in
             .init(name: DatasetName(schema: "s", name: name), definition: "FUNCTION s.\(name)() AS $$SELECT \(value)$$")

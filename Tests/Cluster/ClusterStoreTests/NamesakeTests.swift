@@ -48,6 +48,19 @@ struct NamesakeTests {
         #expect(throws: LeibrixError.self) { try worker.reconciled(writes) }
     }
 
+    /// The engine has not heard of two changes that the store has, so its own must not be acknowledged.
+    @Test(arguments: [1, 2] as [Int64]) func aLateEngineCannotChangeRights(changes: Int64) throws {
+        var worker = WorkerRecords()
+        worker.apply(worker.hear([path: record(1)]))
+        var (own, newer) = try (#require(worker.datasets[name]), #require(worker.datasets[name]))
+        newer.spec.access.version += changes
+        _ = worker.hear([path: ControlRecord.dataset(newer).etcdValue])
+        own.spec.access.makePrivate()
+        own.spec.access.version += 1
+        let error = #expect(throws: LeibrixError.self) { try worker.reconciled([.put(.dataset(own))]) }
+        #expect(error?.code == .serializationFailure)
+    }
+
     @Test func aProposalHasNoEpochOfTheDroppedOne() throws {
         func epoch(_ id: Int64) -> ControlWrite {
             var epoch = EpochRecord(

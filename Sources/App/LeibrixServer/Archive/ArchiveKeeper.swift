@@ -37,10 +37,11 @@ final class ArchiveKeeper: Sendable {
             }
         ]
         if let follower {
+            noteCommits(follower.settings)
             // On a thread of its own: a revoked password must not wait for a database to load.
             made.append(
                 Ticker(name: "follow-control", milliseconds: options.pollMS) { [weak self] in
-                    self?.apply(follower.poll())
+                    self?.apply(follower.poll(), of: follower)
                 })
         }
         tickers.withLock { [made] in $0 = made }
@@ -109,10 +110,14 @@ final class ArchiveKeeper: Sendable {
 
     // MARK: A follower's definitions
 
-    private func apply(_ change: FollowerStore.Change) {
+    private func apply(_ change: FollowerStore.Change, of follower: FollowerStore) {
         if !change.writes.isEmpty {
             let before = databases
+            let gates: [CommitGate] = parts.principals.tenants.map { parts.principals.gate(of: $0.name) }
+            for gate in gates { gate.close() }
             parts.follow(change.writes)
+            noteCommits(follower.settings)
+            for gate in gates { gate.open() }
             for name in before.subtracting(databases) { drop(name) }
         }
         parts.datasets.notePrimaryMarks(change.refreshed)
@@ -123,6 +128,15 @@ final class ArchiveKeeper: Sendable {
         // A failure shows in leibrix.datasets.
         for key in outdated {
             Task { try? await parts.datasets.refreshDataset(tenant: key.tenant, name: key.name, wait: false) }
+        }
+    }
+
+    /// See `CommitIntents.followedCommit`.
+    private func noteCommits(_ settings: [String: String]) {
+        for tenant in parts.principals.tenants {
+            let prefix: String = CommitIntent.prefix(of: tenant.name)
+            let own: [String: String] = settings.filter { $0.key.hasPrefix(prefix) }
+            parts.principals.gate(of: tenant.name).followedSettings.withLock { $0 = own }
         }
     }
 

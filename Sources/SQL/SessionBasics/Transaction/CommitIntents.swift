@@ -2,10 +2,12 @@
 //
 //   1. The control store's writes are stored as an intent, with a number.
 //   2. The tables commit, with that number. This decides the transaction.
-//   3. The writes are made, and the intent is deleted.
+//   3. The writes are made, with that number, and the intent is deleted.
 //
 // After a crash, and after a failure of step 3, `resolve` makes the writes if the tables have the intent's number, and
 // deletes the intent. It runs before the database serves a statement, also at a standby that has taken over.
+//
+// A follower of an archive hears of the two stores apart. It has whole commits while their numbers are equal.
 package import Base
 internal import Catalog
 package import ControlStore
@@ -26,6 +28,7 @@ package struct CommitIntents: Sendable {
     private let tables: TableEngine?
     private let datasets: (any DatasetDefinitions)?
     private let fault: String?
+    private let completion: String
 
     package init(
         tenant: String, _ configuration: SQLServerConfiguration, _ principals: PrincipalDirectory,
@@ -34,14 +37,25 @@ package struct CommitIntents: Sendable {
         (self.tenant, setting) = (tenant, CommitIntent.setting(tenant: tenant, database: configuration.database))
         (self.principals, gate, self.tables) = (principals, principals.gate(of: tenant), tables)
         (self.datasets, fault) = (datasets as? any DatasetDefinitions, configuration.fault)
+        completion = CommitIntent.completion(tenant: tenant, database: configuration.database)
     }
+
+    /// Of the last such commit that the tables have.
+    private var lastNumber: Int64 { Int64(clamping: tables?.sinkEpoch(Self.sinkName) ?? 0) }
+
+    /// On a follower: the last such commit, or nil while it has only one store's part.
+    package var followedCommit: Int64? {
+        let number: Int64 = lastNumber
+        return gate.followedSettings.withLock { $0[completion].flatMap { Int64($0) } ?? 0 } == number ? number : nil
+    }
+
+    private func completing(_ number: Int64) -> ControlWrite { .put(.setting(name: completion, value: String(number))) }
 
     /// Blocks. With SQLSTATE 40003 the transaction is committed, and the tenant's readers wait until it is complete.
     func commit(_ transaction: TableTransaction, _ users: [UserChange], _ others: [ControlWrite]) throws(LeibrixError) {
         try gate.intending.withLock { (_) throws(LeibrixError) in
             try requireFinished()
-            let last = Int64(clamping: tables?.sinkEpoch(Self.sinkName) ?? 0)
-            let (number, stored) = (max(Clock.system.wallMicros(), last + 1), try load())
+            let (number, stored) = (max(Clock.system.wallMicros(), lastNumber + 1), try load())
             let intent = CommitIntent(number: number, try principals.writes(for: users) + others) { find($0, stored) }
             try transaction.setSinkEpoch(Self.sinkName, UInt64(number))
             try principals.store.commit([.put(.setting(name: setting, value: intent.text))])
@@ -53,7 +67,7 @@ package struct CommitIntents: Sendable {
             }
             reach("definitions-decided")
             do throws(LeibrixError) {
-                try principals.apply(all: users, with: others)
+                try principals.apply(all: users, with: others + [completing(number)])
             } catch {
                 finishInBackground()
                 throw LeibrixError(
@@ -78,15 +92,17 @@ package struct CommitIntents: Sendable {
     /// Completes or discards the commit that a crash has interrupted, if there is one. Blocks.
     package func resolve() throws(LeibrixError) {
         let stored: ControlState = try load()
-        guard let text = stored.settings[setting] else { return }
-        let intent = try CommitIntent(text: text)
-        if tables?.sinkEpoch(Self.sinkName) == UInt64(intent.number) {
+        let intent: CommitIntent? = if let text = stored.settings[setting] { try CommitIntent(text: text) } else { nil }
+        if let intent, intent.number == lastNumber {
             let (writes, lost) = intent.remainder { find($0, stored) }
-            try principals.apply(all: [], with: writes)
+            try principals.apply(all: [], with: writes + [completing(intent.number)])
             datasets?.follow(writes)
             for key in lost { Log.warning("commit.overtaken", .text("tenant", tenant), .text("record", key.path)) }
+        } else if stored.settings[completion] ?? "0" != String(lastNumber) {
+            // The tables were restored, or are a new database's.
+            try principals.store.commit([completing(lastNumber)])
         }
-        try forget()
+        if intent != nil { try forget() }
     }
 
     private func finishInBackground() {
@@ -106,7 +122,7 @@ package struct CommitIntents: Sendable {
     }
 
     private func load() throws(LeibrixError) -> ControlState {
-        try principals.store.load(ControlScope(tenant: tenant, settings: [setting], hasEpochs: false))
+        try principals.store.load(ControlScope(tenant: tenant, settings: [setting, completion], hasEpochs: false))
     }
 
     private func find(_ key: ControlKey, _ stored: ControlState) -> ControlRecord? {

@@ -14,6 +14,7 @@ final class RightsSnapshot: Sendable {
         let datasets: UInt64
         let principals: UInt64
         let gate: UInt64
+        let followedCommit: Int64
     }
 
     let version: Version
@@ -30,14 +31,24 @@ final class RightsSnapshot: Sendable {
 /// One session's snapshot. Only the session renews it, between its statements.
 final class SessionRights: @unchecked Sendable {
     private static let gatePollMS: Int = 1
+    /// How long a follower's statement waits for the other part of a commit.
+    private static let followerWaitNanos: UInt64 = 30_000_000_000
 
     let gate: CommitGate
     private let server: SQLServer
     /// The engine's threads read it too. It counts only with a `version`.
     private let kept: Lock<RightsSnapshot?> = Lock(nil)
     private var version: RightsSnapshot.Version?
+    /// Only on a follower of an archive.
+    private let intents: CommitIntents?
 
-    init(_ server: SQLServer, tenant: String) { (self.server, gate) = (server, server.principals.gate(of: tenant)) }
+    init(_ server: SQLServer, tenant: String) {
+        (self.server, gate) = (server, server.principals.gate(of: tenant))
+        intents = server.configuration.follower == nil ? nil : server.commitIntents(of: tenant)
+    }
+
+    /// nil while a follower has only a part of a commit.
+    private var followedCommit: Int64? { intents == nil ? 0 : intents?.followedCommit }
 
     /// nil for an administrator, who needs no rights.
     func snapshot(for user: UserRecord) -> RightsSnapshot? {
@@ -51,9 +62,10 @@ final class SessionRights: @unchecked Sendable {
             if version != nil { version = nil }
             return true
         }
-        guard let mark = gate.mark else { return false }
+        guard let mark = gate.mark, let followedCommit else { return false }
         let newest = RightsSnapshot.Version(
-            datasets: server.datasets?.directoryVersion ?? 0, principals: server.principals.version, gate: mark)
+            datasets: server.datasets?.directoryVersion ?? 0, principals: server.principals.version, gate: mark,
+            followedCommit: followedCommit)
         guard newest != version else { return true }
         let snapshot = RightsSnapshot(server, at: newest)
         guard gate.isUnchanged(since: mark) else { return false }
@@ -64,9 +76,15 @@ final class SessionRights: @unchecked Sendable {
 
     func awaitRenewal(for session: SQLSession) async throws(LeibrixError) {
         guard !renew(for: session) else { return }
+        let deadline: UInt64 = server.clock.monotonicNanos() + Self.followerWaitNanos
         try await session.tracked { (control) async throws(LeibrixError) in
             while !renew(for: session) {
                 try control.check()
+                guard followedCommit != nil || server.clock.monotonicNanos() < deadline else {
+                    throw LeibrixError(
+                        .notReady, "this follower has only a part of a commit that has changed rights",
+                        hint: "leibrix.archive shows what is behind. Connect to the primary, or try again.")
+                }
                 await withCheckedContinuation { (waiting: CheckedContinuation<Void, Never>) in
                     _ = server.deadlines.arm(milliseconds: Self.gatePollMS) { waiting.resume() }
                 }
@@ -84,7 +102,9 @@ final class SessionRights: @unchecked Sendable {
     /// another dataset or other columns than it describes.
     func requireCurrent(_ snapshot: RightsSnapshot?, for named: ReferencedObjects) throws(LeibrixError) {
         guard let snapshot else { return }
-        guard gate.isUnchanged(since: snapshot.version.gate) else { throw .rightsChanged }
+        guard gate.isUnchanged(since: snapshot.version.gate), followedCommit == snapshot.version.followedCommit else {
+            throw .rightsChanged
+        }
         guard let datasets = server.datasets, datasets.directoryVersion != snapshot.version.datasets else { return }
         let newest: DatasetDirectory = datasets.directory
         for (schema, name) in named.relations.map({ ($0.schema, $0.name) })
@@ -92,7 +112,9 @@ final class SessionRights: @unchecked Sendable {
         {
             let old: DatasetRecord? = snapshot.directory.dataset(schema: schema, name: name)
             let new: DatasetRecord? = newest.dataset(schema: schema, name: name)
-            guard old?.id == new?.id, old?.columns == new?.columns else { throw .rightsChanged }
+            guard old?.id == new?.id, old?.columns == new?.columns, old?.lineage == new?.lineage else {
+                throw .rightsChanged
+            }
         }
     }
 }

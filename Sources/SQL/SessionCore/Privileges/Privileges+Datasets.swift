@@ -48,7 +48,7 @@ extension Privileges {
     /// A view's role needs the columns that the statement reads, behind views, of the datasets that it names.
     func requireDatasets(behind view: ViewDefinition, of role: String, _ named: ReferencedObjects) throws(LeibrixError)
     {
-        let (directory, roles) = (context.rightsDirectory, context.users.roles(of: role))
+        let (directory, roles) = (context.rightsDirectory, roles(ofViewReader: role))
         let loginRoles: Set<String> = view.isInvoker && role == context.user.name ? loginRoles : []
         let requester = Requester(roles: roles, loginRoles: loginRoles)
         for scan in named.scans where scan.isBehindView {

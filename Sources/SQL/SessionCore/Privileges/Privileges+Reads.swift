@@ -84,10 +84,9 @@ extension Privileges {
         let catalog = context.tableCatalog
         let invoker: String? = Visitor.tenant(ofUser: context.login.name) == nil ? context.user.name : nil
         for (view, role) in catalog.readers(from: first, invoker: invoker) {
-            // An owner who is gone has only the rights of PUBLIC.
             if context.users.user(role)?.isAdministrator == true, !view.isInvoker || role != invoker { continue }
             try requireDatasets(behind: view, of: role, named)
-            let requester = Requester(roles: context.users.roles(of: role))
+            let requester = Requester(roles: roles(ofViewReader: role))
             let reading: String = "View \(view.name) reads it as its \(view.isInvoker ? "user" : "owner")"
             for stream in context.server.streams?.namedObjects ?? []
             where stream.kind != .sink
@@ -104,6 +103,11 @@ extension Privileges {
                     hint: "\(reading): GRANT SELECT ON \(read.name) TO \(role).")
             }
         }
+    }
+
+    /// An owner who is gone has only the rights of PUBLIC, even if grants to that name are left.
+    func roles(ofViewReader role: String) -> Set<String> {
+        role == context.user.name || context.users.user(role) != nil ? context.users.roles(of: role) : []
     }
 
     /// SERIALIZABLE: the tables behind a query count as read also where the engine knows by their bounds that no row can match, and looks at none.

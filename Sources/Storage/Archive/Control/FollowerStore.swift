@@ -35,6 +35,13 @@ package final class FollowerStore: ControlStore {
         position.withLock { $0.number = latest.number }
     }
 
+    /// As of the last poll.
+    package var settings: [String: String] {
+        wanted.withLock { $0?.records ?? [:] }.values.reduce(into: [:]) { settings, record in
+            if case .setting(let name, let value) = record { settings[name] = value }
+        }
+    }
+
     package var fence: Int64 { local.fence }
     package func load() throws(LeibrixError) -> ControlState { try local.load() }
     package func nextVersion() throws(LeibrixError) -> Int64 { try local.nextVersion() }

@@ -21,6 +21,11 @@ package struct CommitIntent: Sendable {
         prefix(of: tenant) + "intent/" + ControlKey.part(database)
     }
 
+    /// The setting that has the number of the last intent whose writes were made.
+    package static func completion(tenant: String, database: String) -> String {
+        prefix(of: tenant) + "completed/" + ControlKey.part(database)
+    }
+
     /// Epochs are left out: those of a dropped dataset are deleted anyway. `current` finds a stored record.
     package init(number: Int64, _ writes: [ControlWrite], current: (ControlKey) -> ControlRecord?) {
         self.number = number

@@ -12,6 +12,8 @@ package final class CommitGate: Sendable {
     package let intending = Lock<Void>(())
     /// Whether it is closed for a commit that is decided, and that the control store has not taken yet.
     package let isUnfinished: Atomic<Bool> = Atomic(false)
+    /// On a follower of an archive: the settings of the tenant's commits, as of the datasets and roles that it has.
+    package let followedSettings = Lock<[String: String]>([:])
 
     package init() {}
 
