@@ -36,6 +36,8 @@ public struct RelationFacts: Sendable, Equatable {
     public var enumColumns: [String: DataType] = [:]
     /// Differs after a change of the above, even one that was undone since.
     public var versions: [UInt64] = []
+    /// Of a dataset, by the folded names that have gone: what their columns are called now.
+    public var renames: [String: String] = [:]
 
     public init(identity: String, columns: [Column]) { (self.identity, self.columns) = (identity, columns) }
 }

@@ -42,17 +42,25 @@ package struct BoundDefinitions: Sendable {
         return bindings.failure(of: view.title, relation)?.message
     }
 
-    /// Empty for a body in PL/pgSQL, which is bound when it runs, as in PostgreSQL.
+    /// A body in PL/pgSQL runs as it is written, and its stars grow as in PostgreSQL, until one of its names would
+    /// mean something else. An imported one is left to its source.
     private func bindings(of function: FunctionDefinition) -> ColumnBindings {
-        guard function.language == "sql" else { return ColumnBindings() }
-        if let marked = ColumnBindings(markedIn: function.columnMark) { return marked }
+        guard function.language != "sql" else { return allBindings(of: function) }
+        guard function.mirror == nil else { return ColumnBindings() }
+        return allBindings(of: function).whereNamesDiffer(in: function.body, relation)
+    }
+
+    private func allBindings(of function: FunctionDefinition) -> ColumnBindings {
+        let marked = ColumnBindings(markedIn: function.columnMark) ?? ColumnBindings()
+        guard !function.isWhollyBound else { return marked }
         let body: String = ColumnDefinition.folded(function.body)
         let named: [DatasetRecord] = directory.all.filter { body.contains($0.spec.qualifiedName.folded.name) }
         // Its author's search path is not known.
-        return ColumnBindings(upgrading: function.body, among: named.map { RelationColumns($0) }) { dataset in
+        let upgraded = ColumnBindings(upgrading: function.body, among: named.map { RelationColumns($0) }) { dataset in
             named.count { $0.spec.qualifiedName.folded.name == dataset.folded.name } == 1
                 && catalog.schemas.allSatisfy { catalog.lookup(schema: $0.name, name: dataset.name) == nil }
         }
+        return marked.merging(upgraded)
     }
 
     package func failure(of function: FunctionDefinition) -> LeibrixError? {
@@ -95,5 +103,25 @@ extension ViewDefinition {
 }
 
 extension FunctionDefinition {
+    /// Begins a `columnMark` that has only the mirrors which have changed since the function was stored.
+    private static let partialMark: String = "partial"
+
+    /// False for one of a release before 0.9, or one that was created before its relations.
+    fileprivate var isWhollyBound: Bool { !columnMark.isEmpty && !columnMark.hasPrefix(Self.partialMark) }
+
+    /// Binds such a function to the columns that a mirror has before their first change. nil if there is no need.
+    package func bound(toMirror table: TableDefinition, in catalog: TableCatalog) -> FunctionDefinition? {
+        guard !isWhollyBound else { return nil }
+        let marked = ColumnBindings(markedIn: columnMark) ?? ColumnBindings()
+        let new = ColumnBindings(upgrading: body, among: [RelationColumns(mirror: table)]) { mirror in
+            let path: [String] = settings["search_path"] ?? catalog.schemas.map(\.name) + [TableCatalog.publicSchema]
+            return Set(path.compactMap { catalog.lookup(schema: $0, name: mirror.name)?.id }) == [table.id]
+        }
+        guard case let all = marked.merging(new), all != marked else { return nil }
+        var function: FunctionDefinition = self
+        function.columnMark = Self.partialMark + all.mark
+        return function
+    }
+
     fileprivate var title: String { "function \"\(name)\"" }
 }

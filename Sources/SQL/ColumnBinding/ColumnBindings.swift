@@ -63,6 +63,27 @@ package struct ColumnBindings: Sendable, Hashable {
         }
     }
 
+    /// With those relations of `other` that it lacks.
+    package func merging(_ other: ColumnBindings) -> ColumnBindings {
+        var all: ColumnBindings = self
+        all.entries += other.entries.filter { new in !entries.contains { $0.relation.folded == new.relation.folded } }
+        return all
+    }
+
+    /// Only the relations in which a name that the text spells out has come, gone or moved.
+    func whereNamesDiffer(in sql: String, _ lookup: Lookup) -> ColumnBindings {
+        var changed = ColumnBindings()
+        changed.entries = entries.filter { entry in
+            guard let now = lookup(entry.relation),
+                let uses = RelationUses(of: entry.relation, in: sql, isInPath: entry.isInPath)
+            else { return false }
+            let named: [BoundColumn] = entry.columns.filter { uses.mayName($0.name) }
+            return named.contains { now.current($0, boundTo: entry.relationID)?.name != $0.name }
+                || now.columns.count { uses.mayName($0.name) } > named.count
+        }
+        return changed
+    }
+
     package var isEmpty: Bool { entries.isEmpty }
     var relations: [DatasetName] { entries.map(\.relation) }
 

@@ -8,7 +8,7 @@ internal import SQLSyntax
 
 extension DatasetSpec {
     /// With the names that its columns have among `columns`. Applying it again changes nothing.
-    package func followingRenames(to columns: SourceColumns?) -> DatasetSpec {
+    func followingRenames(to columns: SourceColumns?) -> DatasetSpec {
         guard let columns, case let renames = columns.renames, !renames.isEmpty else { return self }
         var next: DatasetSpec = self
         for grant in access.explicitGrants {

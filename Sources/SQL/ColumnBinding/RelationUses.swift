@@ -90,7 +90,9 @@ struct RelationUses {
             if !isWord(index + 1, "order") { return (first + 1..<index, isInJoin) }
             return (first + 1..<text.tokens.count, isInJoin)
         }
-        return (text.tokens.indices, isInJoin)
+        let first: Int = text.tokens[..<place].lastIndex { $0.kind == .semicolon }.map { $0 + 1 } ?? 0
+        let end: Int = text.tokens[place...].firstIndex { $0.kind == .semicolon } ?? text.tokens.count
+        return (first..<end, isInJoin)
     }
 
     private func beginsQuery(_ index: Int) -> Bool {

@@ -41,6 +41,7 @@ extension Publication {
         func facts(of alias: String?) -> RelationFacts? {
             relations.firstIndex { $0.name == page.relation(of: alias) }.flatMap { current[$0] }
         }
+        let sources = PublishedSources(self, current)
         return page.relations.joins.compactMap { join in
             let key: [String] = join.referenced + columnsLockedOnBothSides(of: join, filters)
             guard let joined = facts(of: join.alias), !joined.uniqueKeys.contains(where: { $0.isSubset(of: key) })
@@ -50,7 +51,7 @@ extension Publication {
             if joined.hasReaderPolicies, hasLock(atOrBelow: join.alias) { scope = .administrator }
             let names: [String] = key.map(sqlIdentifier)
             let sql: String = """
-                SELECT 1 AS "repeated key" FROM \(join.relation.sql) \
+                SELECT 1 AS "repeated key" FROM \(sources.sql(of: join.relation)) \
                 WHERE \(names.map { $0 + " IS NOT NULL" }.joined(separator: " AND ")) \
                 GROUP BY \(names.joined(separator: ", ")) HAVING count(*) > 1 LIMIT 1
                 """

@@ -14,10 +14,11 @@ internal import Visitors
 
 struct LockedFilters {
     private let page: PageDefinition
+    private let sources: PublishedSources
     private let filters: [(lock: Publication.Lock, literals: [String])]
 
     /// Throws unless the claim has values for exactly the locked columns.
-    init(_ claim: JSON?, _ publication: Publication) throws(LeibrixError) {
+    init(_ claim: JSON?, _ publication: Publication, _ sources: PublishedSources) throws(LeibrixError) {
         let hint =
             "The claim \(TokenIdentity.filtersClaim) has a text, a whole number, or a list of them, "
             + "for each locked column of the page."
@@ -46,7 +47,7 @@ struct LockedFilters {
             throw .pageRefusal("\"\(other.name.prefix(200))\" is not a locked column", hint: hint)
         }
         page = publication.page
-        self.filters = filters
+        (self.sources, self.filters) = (sources, filters)
     }
 
     var isEmpty: Bool { filters.isEmpty }
@@ -102,7 +103,7 @@ struct LockedFilters {
     ) -> String {
         let outer = columns.map { "\(Self.alias(depth)).\(sqlIdentifier($0))" }
         let inner = others.map { "\(Self.alias(depth + 1)).\(sqlIdentifier($0))" }
-        let from = "FROM \(relation.sql) AS \(Self.alias(depth + 1))"
+        let from = "FROM \(sources.sql(of: relation)) AS \(Self.alias(depth + 1))"
         guard columns.count > 1 else { return "\(outer[0]) IN (SELECT \(inner[0]) \(from)\(Self.clause(conditions)))" }
         let pairs = zip(inner, outer).map { "\($0) = \($1)" }
         return "EXISTS (SELECT 1 \(from)\(Self.clause(pairs + conditions)))"

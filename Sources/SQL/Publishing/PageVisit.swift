@@ -18,6 +18,7 @@ public struct PageVisit {
     private let inspector: any RelationInspector
     private let facts: [RelationFacts?]
     private let readable: [String?: [String]]
+    private let sources: PublishedSources
     private let filters: LockedFilters
     /// Whether a related table shows only the rows that those of the page's relation lead to.
     private let followsRows: Bool
@@ -38,7 +39,8 @@ public struct PageVisit {
         }
         let facts = publication.facts(inspector)
         let readable = try publication.readableColumns(facts)
-        let filters = try LockedFilters(token.claims[TokenIdentity.filtersClaim], publication)
+        let sources = PublishedSources(publication, facts)
+        let filters = try LockedFilters(token.claims[TokenIdentity.filtersClaim], publication, sources)
         let roles = Self.roles(of: token, inspector)
         if isVisitor { try publication.requireRole(for: facts) }
         for case (let relation, let current?) in zip(publication.relations, facts) {
@@ -52,7 +54,7 @@ public struct PageVisit {
             publication.confinesJoins || !filters.isEmpty
             || isVisitor && facts.contains { $0?.protections.isEmpty == false }
         (self.publication, self.inspector, self.token, self.roles) = (publication, inspector, token, roles)
-        (self.facts, self.readable, self.filters) = (facts, readable, filters)
+        (self.facts, self.readable, self.sources, self.filters) = (facts, readable, sources, filters)
     }
 
     /// What the browser needs in order to ask for nothing that is closed, or that the token already determines.
@@ -115,7 +117,8 @@ public struct PageVisit {
             return "CAST(\(alias).\(name) AS \(type == .varchar ? "text" : type.description)) AS \(name)"
         }
         let list = columns.isEmpty ? "1 AS \(alias)" : columns.joined(separator: ", ")
-        return "(SELECT \(list) FROM \(read.relation.sql) AS \(alias)\(LockedFilters.clause(conditions(read))))"
+        let from: String = sources.sql(of: read.relation)
+        return "(SELECT \(list) FROM \(from) AS \(alias)\(LockedFilters.clause(conditions(read))))"
     }
 
     private func columns(of read: PageRelations.Read) -> [String] {

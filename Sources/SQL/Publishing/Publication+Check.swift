@@ -4,9 +4,11 @@ internal import ExploreSQL
 public import Visitors
 
 extension Publication {
-    /// What the names of the page's relations stand for now.
+    /// What the names of the page's relations stand for now. Renamed columns have their published names.
     func facts(_ inspector: any RelationInspector) -> [RelationFacts?] {
-        relations.map { inspector.facts(schema: $0.name.schema, name: $0.name.name) }
+        relations.map { relation in
+            inspector.facts(schema: relation.name.schema, name: relation.name.name).map(relation.withPublishedNames)
+        }
     }
 
     /// Why the page no longer opens; nil if it does.
@@ -70,10 +72,10 @@ extension Publication {
 }
 
 extension Publication {
-    /// The columns of a relation that locks and joins rely on, and those that visitors read.
-    package func columns(schema: String, name: String) -> (relied: [String], open: [String]) {
+    /// The columns of a relation that locks and joins rely on, or that visitors read.
+    package func columns(schema: String, name: String) -> [String] {
         func isOwn(_ join: String?) -> Bool { page.relation(of: join) == RelationName(schema: schema, name: name) }
-        let keys: [String] = locks.isEmpty ? [] : page.keys.filter { isOwn($0.join) }.map(\.column)
-        return (locks.filter { isOwn($0.join) }.map(\.column.name) + keys, open.filter { isOwn($0.join) }.map(\.column))
+        return locks.filter { isOwn($0.join) }.map(\.column.name)
+            + open.union(page.keys).filter { isOwn($0.join) }.map(\.column)
     }
 }

@@ -215,12 +215,11 @@ extension SavedItems {
 extension SavedItems {
     /// For each of a tenant's published pages, what `Publication.columns` says of a relation.
     package static func publishedColumns(of relation: DatasetName, tenant: String, _ store: any ControlStore)
-        throws(LeibrixError) -> [(page: String, relied: [String], open: [String])]
+        throws(LeibrixError) -> [(page: String, columns: [String])]
     {
         let items = SavedItems(store: store, user: UserRecord(name: Visitor.userName(in: tenant), tenant: tenant))
         return items.publishedPages(try items.load()).map { name, page in
-            let (relied, open) = page.publication.columns(schema: relation.schema, name: relation.name)
-            return (name, relied, open)
+            (name, page.publication.columns(schema: relation.schema, name: relation.name))
         }
     }
 }

@@ -167,7 +167,7 @@ with Cluster(*sys.argv[1:3], workers=3) as cluster:
 
     @checked
     def migrated() -> None:
-        """replicas and shards follow a migration, and stop where a policy would lose its column"""
+        """replicas and shards follow a migration, and a policy that loses its column is invalid"""
         session = cluster.connect()
 
         def rewrite(columns: str) -> None:
@@ -188,8 +188,12 @@ with Cluster(*sys.argv[1:3], workers=3) as cluster:
             equal({rows(f"SELECT max(cents) FROM {name} WHERE id > {n}")[0] for n in range(4)}, {("x",)})
         rewrite("id, 'y' AS cents")
         for name in "copied", "parted":
-            assert "policy low" in str(failure(session.execute, f"REFRESH DATASET {name}"))
-            equal(one(session, f"SELECT max(cents) FROM {name}"), "x")
+            session.execute(f"REFRESH DATASET {name}")
+            equal(one(session, f"SELECT max(cents) FROM {name}"), "y")
+            session.execute(f"GRANT SELECT ON {name} TO PUBLIC")
+        reader = cluster.user("shelver")
+        for name in "copied", "parted":
+            until(lambda name=name: "policy_low_lacks_column_shelf" in str(failure(reader.execute, f"TABLE {name}")))
 
     @checked
     def dropped() -> None:

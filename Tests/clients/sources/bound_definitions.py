@@ -9,9 +9,10 @@ from functools import partial
 from pathlib import Path
 
 import pyarrow as pa
+from canary_readers import SECRET, as_visitor
 from check import check, checked, done, equal
 from imports import catalog, load, refused, rows, write
-from own_cluster import failure, until
+from own_cluster import failure, get, until
 from own_server import Server
 from source_servers import postgres
 
@@ -34,7 +35,13 @@ FUNCTIONS = [
     f"CREATE FUNCTION {{0}}_{name}() RETURNS bigint {options} LANGUAGE sql "
     f"AS $$ SELECT count(*) FROM {{0}}_bills WHERE {FIRMS} $$"
     for name, options in [("inlined", "STABLE"), ("definer", "SECURITY DEFINER")]
+] + [
+    "CREATE FUNCTION {0}_looping() RETURNS bigint SECURITY DEFINER LANGUAGE plpgsql AS $$ "
+    "DECLARE found_row record; n bigint := 0; BEGIN "
+    f"FOR found_row IN SELECT {{0}}_bills.id, {FIRMS} AS is_own FROM {{0}}_bills LOOP "
+    "IF found_row.is_own THEN n := n + 1; END IF; END LOOP; RETURN n; END $$"
 ]
+CALLS = "SELECT {0}_inlined(), {0}_definer(), {0}_looping()"
 
 
 def invalid(prefix: str) -> list:
@@ -92,10 +99,10 @@ def kept(kind: str) -> None:
     ]:
         tables.alter(table, *changes)
         equal((changes, tables.answers()), (changes, tables.first))
-        equal(rows(server, f"SELECT {tables.name}_inlined(), {tables.name}_definer()"), [(1, 1)])
+        equal(rows(server, CALLS.format(tables.name)), [(1, 1, 1)])
     restart()
     equal((tables.answers(), invalid(tables.name)), (tables.first, []))
-    equal(rows(server, f"SELECT {tables.name}_inlined(), {tables.name}_definer()"), [(1, 1)])
+    equal(rows(server, CALLS.format(tables.name)), [(1, 1, 1)])
     [(dumped,)] = rows(server, f"SELECT pg_get_viewdef('{tables.name}_mine'::regclass)")
     equal(rows(server, dumped), [(1, "plain")])
 
@@ -114,9 +121,10 @@ def lost(kind: str) -> None:
     tables.define("CREATE OR REPLACE VIEW {0}_mine AS SELECT id, note FROM {0}_bills WHERE id = 1", *FUNCTIONS)
     equal((invalid(name), tables.answers()[0]), ([], [("secret",)]))
     tables.alter("staff", "DROP firm")
-    for function in "inlined", "definer":
+    functions = ["definer", "inlined", "looping"]
+    for function in functions:
         refused(server, f"SELECT {name}_{function}()", "42703", f'function "{name}_{function}" is invalid')
-    equal(invalid(name), [("function", f"{name}_definer"), ("function", f"{name}_inlined"), ("view", f"{name}_whole")])
+    equal(invalid(name), [*(("function", f"{name}_{function}") for function in functions), ("view", f"{name}_whole")])
 
 
 def restart() -> None:
@@ -125,7 +133,9 @@ def restart() -> None:
     server.__enter__()
 
 
-with postgres("wal_level=logical") as (source, options), Server(PROGRAM, FOLDER) as server:
+write(FOLDER, {"secret": SECRET + "\n"})
+server = Server(PROGRAM, FOLDER, "--embed-secret-file", f"{FOLDER}/secret")
+with postgres("wal_level=logical") as (source, options), server:
     server.execute(f"CREATE CATALOG pg WITH ({options}, dialect = 'postgres'); CREATE USER ana PASSWORD 'p'")
     for kind in "dataset", "mirror":
         check(f"a {kind}'s new and renamed columns change no view or function", partial(kept, kind))
@@ -141,6 +151,91 @@ with postgres("wal_level=logical") as (source, options), Server(PROGRAM, FOLDER)
         source.execute("ALTER TABLE datasetlate_bills RENAME pin TO note")
         for sql in "REFRESH DATASET datasetlate_bills", "ALTER DATASET datasetlate_bills SET (\"where\" = 'id > 0')":
             refused(server, sql, "55000", "function datasetlate_note")
+
+    @checked
+    def earlier_functions() -> None:
+        """a function that is older than its mirrors, as one of 0.8 is, keeps the columns before their first change"""
+        server.execute("SET check_function_bodies = off")
+        for function in FUNCTIONS:
+            server.execute(function.format("mirrorearly"))
+        server.execute("RESET check_function_bodies")
+        tables = Tables("mirror", "early")
+        for table, change in ("staff", "RENAME firm TO firm_id"), ("bills", "RENAME firm TO company"):
+            tables.alter(table, change)
+            equal(rows(server, CALLS.format(tables.name)), [(1, 1, 1)])
+
+    @checked
+    def failed_message() -> None:
+        """a failed message leaves no mirror"""
+        source.execute("CREATE TABLE brief (id int PRIMARY KEY)")
+        refused(server, "CREATE MIRROR brief FROM pg.brief; SELECT 1 / 0", "22012")
+        equal(rows(server, "SELECT to_regclass('brief')"), [(None,)])
+        until(lambda: not rows(server, "SELECT 1 FROM leibrix.mirrors WHERE mirror = 'brief'"))
+
+    @checked
+    def invalid_policies() -> None:
+        """a policy that has lost a column shows no row, whatever gets its name, until it is replaced"""
+        tables = Tables("dataset", "closed")
+        own, reading = "own ON {0}_staff", "listed ON {0}_bills"
+        tables.define(f"CREATE POLICY {own} USING (area = 10)", f"CREATE POLICY {reading} USING ({FIRMS})")
+        tables.define("GRANT SELECT ON {0}_staff, {0}_bills TO ana")
+        policies = "SELECT name, relation FROM leibrix.invalid_definitions WHERE kind = 'policy' ORDER BY 1"
+        refused(server, "ALTER DATASET datasetclosed_staff SET (columns = ['login', 'firm'])", "policy own")
+        tables.alter("staff", "DROP area")
+        tables.alter("staff", "ADD area int DEFAULT 10")
+        restart()
+        ana = server.connect("ana")
+        [(dumped,)] = rows(server, "SELECT qual FROM pg_policies WHERE tablename = 'datasetclosed_staff'")
+        for _ in "stored", "restored":
+            refused(ana, "TABLE datasetclosed_staff", "42P01", "policy_own_lacks_column_area")
+            refused(ana, "SELECT (SELECT min(login) FROM datasetclosed_staff) FROM (SELECT 10 AS area) o", "42P01")
+            equal(rows(server, policies), [("own", "datasetclosed_staff")])
+            tables.define(f"CREATE OR REPLACE POLICY {own} USING ({dumped})")
+        tables.define(f"ALTER POLICY {own} USING (area = 10)")
+        equal((rows(ana, "SELECT id FROM datasetclosed_bills"), rows(server, policies)), ([(1,)], []))
+        tables.alter("staff", "DROP firm")
+        refused(ana, "TABLE datasetclosed_bills", "42P01", "policy_listed_lacks_column_firm")
+        equal(rows(server, policies), [("listed", "datasetclosed_bills")])
+
+    @checked
+    def streams() -> None:
+        """a stream follows renames in a dataset that it joins, and no name that its star reads passes to another"""
+        tables = Tables("dataset", "joined")
+        server.execute("CREATE SOURCE orders (bill int)")
+        server.execute("CREATE STREAM joined AS SELECT b.* FROM orders JOIN datasetjoined_bills b ON bill = firm")
+        server.execute("CREATE MATERIALIZED VIEW noted AS SELECT note, count(*) FROM joined GROUP BY 1")
+        for count, change in enumerate(["RENAME firm TO company", "RENAME note TO remark", "ADD bill int"], 1):
+            tables.alter("bills", change)
+            if count == 2:
+                restart()
+            server.execute("INSERT INTO orders VALUES (10)")
+            until(lambda count=count: rows(server, "TABLE noted") == [("plain", count)])
+        source.execute("ALTER TABLE datasetjoined_bills DROP remark; ALTER TABLE datasetjoined_bills ADD remark text")
+        refused(server, "REFRESH DATASET datasetjoined_bills", '"remark"', "is another column", "stream joined")
+
+    @checked
+    def pages() -> None:
+        """a published page follows renames, and is closed without its locked column"""
+        source.execute("CREATE TABLE deals (owner text, note text, pin text)")
+        source.execute("INSERT INTO deals VALUES ('reader', 'plain', 'secret'), ('other', 'secret', 'secret')")
+        name, port = load(server, "pg.deals", on_schema_change="follow"), server.http_port
+        server.execute(f"GRANT SELECT ON {name} TO PUBLIC; ALTER USER admin PASSWORD 'p'")
+        equal(get(port, "/api/v1/saved-pages", "admin:p", {"name": name, "content": f"from={name}"})[0] // 100, 2)
+        path = f"/api/v1/published-pages/{name}"
+        equal(get(port, path, "admin:p", {"locked": ["owner"], "columns": ["note"]})[0], 200)
+
+        def visit(change: str) -> str:
+            source.execute(f"ALTER TABLE deals {change}")
+            server.execute(f"REFRESH DATASET {name}")
+            return next(as_visitor({"http": port}, "", [name]))
+
+        for change in "RENAME owner TO seller", "RENAME note TO remark", "RENAME seller TO dealer":
+            answer = visit(change)
+            assert '"note"' in answer and "plain" in answer and "secret" not in answer, answer
+        assert "have changed since it was published" in visit("DROP dealer")
+        assert "has lost a column" in get(port, path, "admin:p")[1]
+        source.execute("ALTER TABLE deals ADD owner text DEFAULT 'reader'")
+        refused(server, f"REFRESH DATASET {name}", '"owner"', "is another column", "page")
 
     @checked
     def rights() -> None:

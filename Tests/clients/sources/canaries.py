@@ -1,6 +1,6 @@
 """Restricted users read without pause while sources migrate and servers restart, and never get a hidden value.
 
-usage: canaries.py LEIBRIX FOLDER server|cluster [SEED]
+usage: canaries.py LEIBRIX FOLDER server|cluster [SEED [CHANGES]]
 
 Hidden rows and columns hold the word CANARY, which occurs nowhere else. Each source has two tables, and datasets of
 them behind a policy with a grant on columns, behind views, behind functions, and behind a published page. One
@@ -27,6 +27,7 @@ from waiting import until_done
 
 PROGRAM, FOLDER, LAYOUT = sys.argv[1:4]
 SEED = int(sys.argv[4]) if len(sys.argv) > 4 else 1
+CHANGES = int(sys.argv[5]) if len(sys.argv) > 5 else sized(16, 500)
 TENANT = "acme"
 chance = random.Random(SEED)
 # Each gives a name that guards or shows something to another column, or takes it away.
@@ -131,7 +132,7 @@ class Source:
             f"GRANT SELECT ON {s}_nested, {s}_correlated TO {self.reader}",
             f"CREATE FUNCTION {s}_definer() {function} LANGUAGE sql AS $$ SELECT note FROM {called} WHERE {firms} $$",
             f"CREATE FUNCTION {s}_procedural() {function} LANGUAGE plpgsql AS "
-            f"$$ BEGIN RETURN QUERY SELECT c.note FROM {called} c WHERE c.owner = {me}; END $$",
+            f"$$ BEGIN RETURN QUERY SELECT c.note FROM {called} c WHERE c.owner = {me} OR {firms}; END $$",
         ]
         site.run(self.admin, "; ".join(self.guards() + definitions))
         for page in self.pages:
@@ -341,7 +342,7 @@ def work(way: object) -> tuple[str, list[str], bool]:
 def changes() -> None:
     global current
     # In a cluster the tenant's views give it a home, which is never suspended.
-    rare, count = [restart, restore] if site.cluster else [restart, suspension, restore], sized(16, 500)
+    rare, count = [restart, restore] if site.cluster else [restart, suspension, restore], CHANGES
     kinds = rare * (1 + count // 100) + [alteration, policy_swap] * (count // 8)
     kinds += [migration] * (count - len(kinds))
     chance.shuffle(kinds)

@@ -222,7 +222,8 @@ def await_equal(table: Table) -> int:
 
 def hide_and_restore(table: Table) -> None:
     """A column of the reader's rights has another name for a while. Without ids, the old version serves meanwhile."""
-    name, before = chance.choice(["owner", "note"]), table.expected([*table.columns])
+    # Without ids, the policy would lose its column for good.
+    name, before = chance.choice(["owner" if table.has_ids else "note", "note"]), table.expected([*table.columns])
     table.made += 1
     table.rename(name, elsewhere := f"elsewhere{table.made}")
     whole = f"SELECT * FROM {table.name} ORDER BY id"

@@ -101,14 +101,14 @@ with postgres() as (source, options), Server(PROGRAM, f"{FOLDER}/server") as ser
 
     @checked
     def policies() -> None:
-        """a policy's column must stay, and the dataset follows when the policy has gone"""
+        """a policy that has lost its column is invalid, and the dataset follows"""
         table("guarded")
         server.execute("CREATE POLICY own ON guarded USING (owner = current_user AND note <> 'pin')")
         source.execute("ALTER TABLE guarded DROP pin")
         server.execute("REFRESH DATASET guarded")
         source.execute("ALTER TABLE guarded DROP owner")
-        stops("guarded", '"owner"', "is gone", "policy own")
-        server.execute("DROP POLICY own ON guarded; REFRESH DATASET guarded")
+        server.execute("GRANT SELECT ON guarded TO ana; REFRESH DATASET guarded")
+        refused(ana, "TABLE guarded", "42P01", "policy_own_lacks_column_owner")
         equal(rows(server, "TABLE guarded"), [(1, "plain")])
 
     @checked
@@ -135,7 +135,7 @@ with postgres() as (source, options), Server(PROGRAM, f"{FOLDER}/server") as ser
         table("members")
         server.execute("CREATE TABLE files (id int)")
         server.execute("CREATE POLICY listed ON files USING (id IN (SELECT id FROM members WHERE owner = 'ana'))")
-        source.execute("ALTER TABLE members DROP owner")
+        source.execute("ALTER TABLE members DROP owner; ALTER TABLE members ADD owner text")
         stops("members", "policy listed on files")
         table("shown")
         server.execute("REVOKE SELECT ON shown FROM PUBLIC; CREATE VIEW notes AS SELECT note FROM shown")
@@ -220,7 +220,7 @@ with postgres() as (source, options), Server(PROGRAM, f"{FOLDER}/server") as ser
         equal(get(server.http_port, "/api/v1/saved-pages", "admin:", page)[0] // 100, 2)
         status, text = get(server.http_port, "/api/v1/published-pages/deals", "admin:", {"locked": ["owner"]})
         assert status == 200, text
-        source.execute("ALTER TABLE deals DROP owner")
+        source.execute("ALTER TABLE deals DROP owner; ALTER TABLE deals ADD owner text")
         stops("deals", 'page "deals"')
 
     @checked

@@ -12,12 +12,13 @@ from playwright.sync_api import expect, sync_playwright
 
 program, folder = sys.argv[1:3]
 COUNTRIES = ["Kenya", "Japan", "Japan"]
+ORDERS = "country,amount\n" + "".join(f"{COUNTRIES[n % 3]},{n}\n" for n in range(300))
 # The browser shares the processors with other tests.
 PATIENCE_MS = 120_000
 
 lake = pathlib.Path(folder, "lake")
 lake.mkdir(parents=True)
-(lake / "orders.csv").write_text("country,amount\n" + "".join(f"{COUNTRIES[n % 3]},{n}\n" for n in range(300)))
+(lake / "orders.csv").write_text(ORDERS)
 server = Server(program, folder)
 server.command[1:2] = ["up", str(lake)]
 expect.set_options(timeout=PATIENCE_MS)
@@ -51,6 +52,19 @@ with server, sync_playwright() as playwright:
         page.keyboard.press("Enter")
         page.get_by_role("button", name="Embed", exact=True).click()
         expect(page.get_by_role("dialog")).to_contain_text("published only for this server's users")
+
+    @checked
+    def invalid_definitions():
+        """the page of datasets lists a view and a policy that have lost a column"""
+        (lake / "orders.csv").write_text("country,amount,spare\nKenya,1,true\n")
+        server.execute("REFRESH DATASET orders")
+        server.execute("CREATE VIEW spares AS SELECT spare FROM orders; CREATE POLICY own ON orders USING (spare)")
+        (lake / "orders.csv").write_text(ORDERS)
+        server.execute("REFRESH DATASET orders")
+        listing = Tab(page.context.browser, server, folder, "#datasets").page
+        for text in 'view "spares" is invalid', "own on public.orders":
+            expect(listing.get_by_text(text)).to_be_visible()
+        listing.close()
 
     @checked
     def staleness():

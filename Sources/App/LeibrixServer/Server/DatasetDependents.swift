@@ -29,11 +29,10 @@ struct DatasetDependents: VersionObserver {
     func columnUses(of spec: DatasetSpec) throws(LeibrixError) -> [ColumnUse] {
         let name: DatasetName = spec.qualifiedName
         let pages = try SavedItems.publishedColumns(of: name, tenant: spec.tenant, store)
-        let ofPages: [ColumnUse] = pages.flatMap { page, relied, open in
-            [
-                ColumnUse("page \"\(page)\"", .condition, columns: relied),
-                ColumnUse("page \"\(page)\"", .reader, columns: open),
-            ]
+        let ofPages: [ColumnUse] = pages.map { page, columns in
+            var use = ColumnUse("page \"\(page)\"", .reader, columns: columns)
+            use.follow(columns)
+            return use
         }
         let opened: TenantParts? = try parts(of: spec.tenant)
         let queries: [NamedQuery] = opened.map(NamedQuery.all) ?? []
@@ -116,6 +115,11 @@ private struct NamedQuery {
             // A stream runs the texts of the views that it reads, without their bindings.
             var use = ColumnUse("\(object.kind.rawValue.lowercased()) \(object.name)", .reader, sql: sql)
             for view in reached(by: use, among: views) { use.include(view) }
+            let joined: [String] = object.lookups.filter { $0.table == nil }.flatMap(\.columns).map(\.name)
+            if sql.replacing("(*)", with: "").contains("*") || use.mentions("natural") {
+                use.include(ColumnUse("", .reader, columns: joined))
+            }
+            use.follow(joined.filter(use.mentions))
             queries.append(NamedQuery(name: object.name, use: use))
         }
         return queries

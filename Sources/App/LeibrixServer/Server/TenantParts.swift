@@ -7,6 +7,7 @@ package import Base
 package import Catalog
 internal import ClusterAdministration
 package import ClusterStore
+internal import ColumnBinding
 internal import Columnar
 internal import Confinement
 internal import ControlStore
@@ -59,7 +60,8 @@ package final class TenantParts: Sendable {
 
     /// Blocks. `home` is nil for the first database of the process's first tenant. The default tenant's engines have the server's memory and threads.
     init(
-        _ tenant: TenantRecord, database name: String? = nil, _ configuration: Configuration, _ directory: String, _ datasets: DatasetEngine,
+        _ tenant: TenantRecord, database name: String? = nil, _ configuration: Configuration, _ directory: String,
+        _ datasets: DatasetEngine,
         _ principals: PrincipalDirectory, _ rules: PlaceRules, _ metrics: MetricsRegistry, _ quotas: QuotaSource,
         home: SQLServer?, cluster: HomeKeeper? = nil, shards: ShardKeeper? = nil, isReplica: Bool = false
     ) throws(LeibrixError) {
@@ -103,14 +105,17 @@ package final class TenantParts: Sendable {
         let relations = relations
         // Roles and databases are the directory's.
         catalog = PostgresCatalog(
-            version: { [weak relations] in (relations?.version ?? 0) &+ principals.version }, snapshot: { description.snapshot() }, live: description.live)
+            version: { [weak relations] in (relations?.version ?? 0) &+ principals.version },
+            snapshot: { description.snapshot() }, live: description.live)
         try catalog.install(into: connection, relations: relations)
         let local = LocalState(tenant.name, datasets, relations, tables, streams, principals, coordinator)
         replicas = name == nil ? cluster.map { ReplicaService(local, $0, role: storage.replicaRole) } : nil
         sql = try SQLServer(
             Self.sql(tenant, name, configuration, coordinator, replicas, description.signals, tables), engine: engine,
             principals: principals,
-            datasets: name == nil ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards) : nil, tables: tables,
+            datasets: name == nil
+                ? DatasetService(datasets, relations, principals, tenant: tenant.name, cluster: cluster, shards: shards)
+                : nil, tables: tables,
             streams: streams, metrics: metrics,
             relationNumbers: RelationNumbering(catalog, relations, datasets, principals).lookup, home: home,
             tenant: isHome ? nil : tenant.name)
@@ -175,6 +180,9 @@ package final class TenantParts: Sendable {
         // Streams are made again with the functions that CREATE had: all are installed by now.
         if let streams {
             StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
+        }
+        streams?.followDatasets { [weak sql] in
+            sql?.datasets?.directory.dataset(schema: $0.schema, name: $0.name)?.renames ?? [:]
         }
         try streams?.open()
         if let streams { StreamOwners(streams).removeUnknownRoles { sql.principals.user($0) != nil } }
@@ -254,7 +262,9 @@ package final class TenantParts: Sendable {
             streams.taskRole = .home(TaskRegistry(TaskRecords(tenant: tenant, homes: cluster, copy: copy)))
         }
         streams.tableFormats = ["parquet": ParquetFiles.shared]
-        if let fault = Environment.variables["LEIBRIX_FAULT"] { streams.fault = { if $0 == fault { ProcessEnd.now(137) } } }
+        if let fault = Environment.variables["LEIBRIX_FAULT"] {
+            streams.fault = { if $0 == fault { ProcessEnd.now(137) } }
+        }
         if let fault = configuration.fault { streams.fault = fault }
         if let checkpointMS = configuration.checkpointMS { streams.checkpointMS = checkpointMS }
         streams.clock = configuration.clock
@@ -321,7 +331,8 @@ package final class TenantParts: Sendable {
         try Files.createDirectory(scratch)
         return DatabaseConfiguration(
             threads: tenant.cpu.map { Int(clamping: $0) } ?? configuration.threads,
-            memoryLimit: tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.memory, database: name), 
+            memoryLimit: tenant.share(
+                of: tenant.memoryBytes.map { Int(clamping: $0) } ?? configuration.memory, database: name),
             // Nobody makes secrets here, and the folder in which DuckDB would look for some is not the clients' to know.
             settings: ["temp_directory": scratch, "allow_persistent_secrets": "false"])
     }
@@ -368,9 +379,11 @@ package final class TenantParts: Sendable {
 
     /// Brings the engine to the tenant's bounds. Blocks.
     package func apply(_ tenant: TenantRecord) throws(LeibrixError) {
-        let memory = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory, database: database)
+        let memory = tenant.share(
+            of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory, database: database)
         let threads = tenant.cpu.map { Int(clamping: $0) } ?? defaults.threads
-        tables.memoryMax = tenant.share(of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.tableMemory, database: database)
+        tables.memoryMax = tenant.share(
+            of: tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.tableMemory, database: database)
         if let streams {
             StreamMemory(streams).setLimit(tenant.memoryBytes.map { Int(clamping: $0) } ?? defaults.memory)
         }

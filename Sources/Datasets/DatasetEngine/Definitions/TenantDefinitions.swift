@@ -80,7 +80,7 @@ struct TenantDefinitions: Sendable {
         }
         guard catalogs[next.spec.catalog] != nil else { throw undefined(catalog: next.spec.catalog) }
         var spec: DatasetSpec = old.spec.replaced(by: next.spec, revision: 0)
-            .followingRenames(to: next.spec.checkedColumns)
+            .following(next.spec.checkedColumns)
         spec.keepIndexes(on: next.columns)
         spec.checkedColumns?.origins.lineage.firstDatasetID = old.boundID
         var new = DatasetRecord(spec: spec, columns: next.columns, createdMicros: id)

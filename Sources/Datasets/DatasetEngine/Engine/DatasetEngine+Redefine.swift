@@ -141,7 +141,7 @@ extension DatasetSpec {
     func reconciled(with flipped: DatasetRecord) -> DatasetSpec {
         guard flipped.spec.revision > revision else { return self }
         var next = replaced(by: flipped.spec, revision: flipped.spec.revision)
-            .followingRenames(to: flipped.spec.checkedColumns)
+            .following(flipped.spec.checkedColumns)
         next.keepIndexes(on: flipped.columns)
         return next
     }

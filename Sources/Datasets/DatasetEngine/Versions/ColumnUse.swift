@@ -6,7 +6,7 @@ internal import Columnar
 /// Something that knows columns of a dataset by their names.
 package struct ColumnUse: Sendable {
     package enum Kind: Sendable {
-        /// A policy, or the lock or join of a page. It needs its columns.
+        /// A policy. It needs its columns, unless it follows them.
         case condition
         /// The dataset's own definition, which needs its columns too, and hides nothing from one reader.
         case option
@@ -24,7 +24,7 @@ package struct ColumnUse: Sendable {
     private var names: Set<String>
     /// Its texts, folded, which may name labels of enums and nested fields.
     private var strings: [String]
-    /// The folded names that find their columns also after a rename.
+    /// The folded names that find their columns also after a rename, and fail after a drop.
     private var followed: Set<String> = []
 
     package init(_ owner: String, _ kind: Kind, columns: [String], strings: [String] = []) {

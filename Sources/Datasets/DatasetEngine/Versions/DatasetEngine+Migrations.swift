@@ -92,12 +92,12 @@ extension DatasetEngine {
         if hasCopy { try migration.refuseNewColumns(grantedBy: spec.grantUses) }
         guard migration.mayChangeMeaning else { return result }
         // Rights are rewritten only by the commit of a new version.
-        let next: DatasetSpec = cause == .load ? spec : spec.followingRenames(to: result)
+        let next: DatasetSpec = cause == .load ? spec : spec.following(result)
         var others: [ColumnUse] = try observer.withLock { $0 }?.columnUses(of: next) ?? []
-        let renamed: Set<String> = cause == .load ? [] : Set(result.renames.keys)
+        let gone: Set<String> = cause == .load ? [] : result.dropped.union(result.renames.keys)
         let own: ColumnUse = if case .alteration(let altered) = cause { altered.ownUse } else { next.ownUse }
         others += datasets(tenant: spec.tenant).flatMap { $0.spec.foreignKeyUses(of: spec) }
-        try migration.requireSafe(for: next.policyUses(apartFrom: renamed) + next.grantUses + [own] + others)
+        try migration.requireSafe(for: next.policyUses(apartFrom: gone) + next.grantUses + [own] + others)
         return result
     }
 
@@ -117,7 +117,7 @@ extension DatasetSpec {
     mutating func advance(revision: Int64, schema: SourceSchema?, columns: SourceColumns?) {
         (self.revision, reloadedRevision, checkedColumns) = (revision, nil, columns)
         version += 1
-        self = followingRenames(to: columns)
+        self = following(columns)
         adopt(schema)
     }
 
@@ -138,19 +138,24 @@ extension DatasetSpec {
 
     /// As far as they concern another dataset, which they read in subqueries.
     package func policyUses(reading dataset: DatasetName) -> [ColumnUse] {
-        access.conditions.sorted { $0.key < $1.key }.map { name, condition in
+        validConditions.map { name, condition in
             ColumnUse("policy \(name) on \(qualifiedName)", condition, reading: dataset)
         }
     }
 
     package var policyUses: [ColumnUse] { policyUses(apartFrom: []) }
 
-    /// A name in `renamed` does not count where a relation that the policy reads has it.
-    fileprivate func policyUses(apartFrom renamed: Set<String>) -> [ColumnUse] {
-        access.conditions.sorted { $0.key < $1.key }.map { name, condition in
+    /// An invalid policy reads nothing.
+    private var validConditions: [(key: String, value: TablePolicy.Condition)] {
+        access.conditions.filter { $0.value.lostColumn == nil }.sorted { $0.key < $1.key }
+    }
+
+    /// A name in `gone` does not count where a relation that the policy reads has it.
+    fileprivate func policyUses(apartFrom gone: Set<String>) -> [ColumnUse] {
+        validConditions.map { name, condition in
             var use = ColumnUse("policy \(name) on \(qualifiedName)", .condition, sql: condition.text)
             let others: [String] = condition.dependencies.flatMap { $0.columns ?? [] }.map(\.name)
-            use.exclude(renamed.intersection(others.map(ColumnDefinition.folded)))
+            use.exclude(gone.intersection(others.map(ColumnDefinition.folded)))
             return use
         }
     }

@@ -180,7 +180,7 @@ extension DatasetEngine {
         var binding: DatasetBinding = new.spec.binding
         (binding.standing, binding.changes) = (.current, binding.changes + 1)
         new.spec = old.spec.replaced(by: new.spec, revision: new.spec.revision)
-            .followingRenames(to: new.spec.checkedColumns)
+            .following(new.spec.checkedColumns)
         new.spec.binding = binding
         new.spec.keepIndexes(on: next.columns)
         old.spec.binding.standing = .outgoing

@@ -28,7 +28,25 @@ extension RefreshRun {
         {
             throw .migrated(record.spec, "its columns are no longer those of this version")
         }
+        if let whole = record.spec.wholeKey, let names = origins.lineage.firstNames {
+            try store(firstNames: names, of: whole, record.acceptedColumns)
+        }
         plan.origins = origins
+    }
+
+    /// Only its shards know which columns a sharded dataset had at its upgrade to 0.9. Its views are bound to those,
+    /// so they are stored before a shard gets others.
+    private func store(firstNames: [String], of whole: TenantName, _ accepted: SourceColumns?) throws(LeibrixError) {
+        guard engine.record(whole)?.lineage.firstNames == nil else { return }
+        try engine.revising { () throws(LeibrixError) in
+            try engine.committing { () throws(LeibrixError) in
+                guard let record = engine.record(whole), record.lineage.firstNames == nil else { return }
+                var spec: DatasetSpec = record.spec
+                spec.checkedColumns = spec.checkedColumns ?? accepted
+                spec.checkedColumns?.origins.lineage.firstNames = firstNames
+                try engine.save(spec)
+            }
+        }
     }
 
     /// Just before the commit, while the definition cannot change. Nobody waits for a migration, so grants, policies

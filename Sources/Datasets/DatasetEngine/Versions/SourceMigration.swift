@@ -166,11 +166,11 @@ struct SourceMigration {
         let uses: [ColumnUse] = uses.map { $0.following(earlierRenames) }
         let named: [ColumnUse] = uses.filter { $0.kind != .view }
         try refuse(reassigned, "is another column now", named)
+        let dropped: Set<String> = result.dropped
         for name in gone {
-            let needing: [ColumnUse] = named.filter {
-                $0.kind != .reader && !(renames[name] != nil && $0.follows(name))
-            }
-            try refuse([name], "is gone", needing)
+            // What follows a column gets its new name, or is invalid without it.
+            let isSettled: Bool = renames[name] != nil || dropped.contains(name)
+            try refuse([name], "is gone", named.filter { $0.kind != .reader && !(isSettled && $0.follows(name)) })
         }
         try refuse(takenByUnlisted.map(\.name), "may be another column now", uses.filter { $0.kind == .option })
         // A definition names an absent column only if ALTER DATASET has just written it.

@@ -70,7 +70,7 @@ extension Rewriter {
             if isRelation, !isOperand(first) {
                 let isMeant = last == first ? isInPath && !isHidden : names(last - 2, old.schema)
                 guard isMeant, names(last, old.name) else { continue }
-                let isNamed = isWord(index, "as") || token(at: index).isName && !Rewriter.afterFunction.contains(text.lowered(token(at: index)))
+                let isNamed = isWord(index, "as") || isBareAlias(index)
                 replace(first, index, with: "\(sqlIdentifier(new.schema)).\(sqlIdentifier(new.name))\(isNamed ? "" : " AS \(sqlIdentifier(old.name))")")
             } else if let place = stride(from: first, to: last - 3, by: 2).first(where: { names($0, old.schema) && names($0 + 2, old.name) }) {
                 // schema.relation.column
@@ -79,6 +79,14 @@ extension Rewriter {
                 index = end
             }
         }
+    }
+
+    /// Of the word behind a relation. In PL/pgSQL, INTO and LOOP may stand there.
+    private func isBareAlias(_ place: Int) -> Bool {
+        guard token(at: place).isName, !isWord(place, "into") else { return false }
+        let isLoop: Bool =
+            isWord(place, "loop") && text.tokens.indices.contains { isWord($0, "end") && isWord($0 + 1, "loop") }
+        return !isLoop && !Rewriter.afterFunction.contains(text.lowered(token(at: place)))
     }
 
     private func names(_ index: Int, _ name: String) -> Bool { text.name(token(at: index))?.lowercased() == name.lowercased() }

@@ -1,6 +1,7 @@
 // What published pages are checked against: the newest committed definitions, with which the engine binds.
 public import Base
 public import Catalog
+internal import ColumnBinding
 internal import Columnar
 internal import ControlStore
 internal import SQLSyntax
@@ -60,6 +61,7 @@ extension SQLServer: RelationInspector {
             identity: "dataset \(dataset.boundID)", columns: dataset.columns.map { .init($0.name, $0.type) })
         facts.versions = [UInt64(clamping: dataset.spec.access.version)]
         facts.enumColumns = enumColumns(dataset.columns.map { ($0.name, $0.type) })
+        facts.renames = dataset.renames
         guard dataset.spec.access.filtersRows else { return facts }
         (facts.protections, facts.hasReaderPolicies) = ([facts.identity], true)
         return facts

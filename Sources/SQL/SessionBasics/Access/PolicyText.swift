@@ -41,7 +41,7 @@ package struct PolicyText {
 
     /// The first thing that the condition lacks, in words.
     package func loss(in directory: DatasetDirectory) -> String? {
-        dependencies.firstNonNil { loss(of: $0) ?? Self.loss(of: $0, in: directory) }
+        condition.lostColumn ?? dependencies.firstNonNil { loss(of: $0) ?? Self.loss(of: $0, in: directory) }
     }
 
     /// Nobody can create a relation in this schema. The error shows its name up to the first space or dot.

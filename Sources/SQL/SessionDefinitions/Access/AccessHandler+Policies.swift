@@ -1,5 +1,6 @@
 internal import Base
 internal import Catalog
+internal import ColumnBinding
 internal import DuckDBKit
 internal import SQLSyntax
 internal import SessionCore
@@ -41,6 +42,8 @@ extension AccessHandler {
         try PolicyBinder(context).requireWrittenCasts(in: written, on: spec.qualifiedName)
         let found = try await PolicyBinder(context).bind(written, on: spec.qualifiedName.name)
         let bound = TablePolicy.Condition(onDataset: found.condition, dependencies: found.dependencies)
+        // A dump has an invalid policy as such.
+        guard bound.lostColumn == nil else { return bound }
         let condition = PolicyText(bound, on: spec.qualifiedName, context.tableCatalog)
             .enforced(named: "", context.datasetDirectory)
         var trial = AccessProfile(context)

@@ -67,6 +67,16 @@ extension SQLSession {
             sqlState: "54001")
     }
 
+    /// A body in PL/pgSQL may have met columns that it was not translated for. A procedure may have committed.
+    private func requireSameBody(_ body: String, of function: FunctionDefinition) throws(LeibrixError) {
+        guard function.language == "plpgsql", !nesting.ownsTransaction,
+            try context.boundDefinitions.body(of: function) != body
+        else { return }
+        throw LeibrixError(
+            .serializationFailure, "a dataset of function \"\(function.name)\" got other columns while it ran",
+            hint: "Run the statement again.")
+    }
+
     /// Runs a function's block; `prepare` declares what it is given.
     func run(
         _ function: FunctionDefinition, _ control: StatementControl,
@@ -93,6 +103,7 @@ extension SQLSession {
             if lender != nil { user = caller }
             settings.restore(function.settings.keys, of: layers)
         }
+        let datasetsVersion: UInt64? = server.datasets?.directoryVersion
         let body: String = try context.boundDefinitions.body(of: function)
         let block = function.language == "plpgsql" ? try ProcedureBlock(body) : try ProcedureBlock(statements: body)
         let run = ProcedureRun(session: self, text: try SQLText(body), control: control, function: function)
@@ -100,6 +111,7 @@ extension SQLSession {
             for (name, values) in function.settings { try settings.set(name, values, .local) }
             try await prepare(run)
             _ = try await run.run(block)
+            if server.datasets?.directoryVersion != datasetsVersion { try requireSameBody(body, of: function) }
             guard function.language == "plpgsql", !function.returnsSet, !function.returnsVoid, !run.result.hasReturned
             else { return }
             guard function.parameters.contains(where: \.isResult) else {

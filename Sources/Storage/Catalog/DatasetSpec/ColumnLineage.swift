@@ -48,6 +48,9 @@ package struct ColumnLineage: Sendable, Hashable {
         return vacated.filter { $0.value.last == id }.map(\.key)
     }
 
+    /// The folded names whose last columns have gone. Others may have them by now.
+    package var droppedNames: Set<String> { Set(vacated.filter { $0.value.last.flatMap(name(of:)) == nil }.keys) }
+
     /// `successors` has each former column's folded name, and its folded name now unless it has gone.
     package func following(_ successors: [(old: String, new: String?)]) -> ColumnLineage {
         var next: ColumnLineage = self

@@ -69,7 +69,17 @@ final class MirrorTransaction {
     }
 
     /// Gives views the types that their columns have after a change, and suspends imported ones that no longer fit.
+    /// Functions that were not bound to the mirror's columns are bound to the former ones.
     func adaptViews(_ change: MirrorChange, from catalog: TableCatalog) throws(LeibrixError) {
+        for function in change.catalog.functions where catalog.function(function.id) != function {
+            try statement { (base) throws(LeibrixError) in
+                guard var stored = base.catalog.function(function.id), stored.body == function.body,
+                    stored.columnMark == catalog.function(function.id)?.columnMark
+                else { return .done }
+                stored.columnMark = function.columnMark
+                return try base.put(stored)
+            }
+        }
         for view in change.catalog.views where catalog.view(view.id) != view {
             try statement { (base) throws(LeibrixError) in
                 guard var stored = base.catalog.view(view.id), stored.sql == catalog.view(view.id)?.sql else {

@@ -24,6 +24,9 @@ struct Dependents {
         let rebinding = Rebinding(reshaping, migration, in: catalog)
         try adaptViews(to: changes, of: reshaping, rebinding, &later)
         try requireSameNames(in: old, rebinding)
+        for function in rebinding.hasChanges ? catalog.functions : [] {
+            if let bound = function.bound(toMirror: old, in: catalog) { later.put(bound) }
+        }
         for reader in changes.isEmpty ? [] : readers.queries(reading: old) {
             let reads = ColumnReads(reader.query, searchPath: reader.searchPath, in: catalog)
             for change in changes where change.new != nil && reads.reads(change.name, at: change.place, of: old.id) {

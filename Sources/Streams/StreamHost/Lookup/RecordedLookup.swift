@@ -29,6 +29,8 @@ final class LookupRecorder: Sendable {
 
     private let state = Lock(State())
     let backlog = LookupBacklog()
+    /// Tells lookups of datasets what their columns are called now.
+    let datasetRenames = Lock<Callback<DatasetRenames>?>(nil)
 
     /// By its name in the engine, in lower case.
     func lookup(named name: String) -> RecordedLookup? { state.withLock { $0.lookups[name] }?.lookup }

@@ -1,8 +1,19 @@
 internal import Base
+package import Catalog
 internal import Columnar
 internal import DuckDBKit
 internal import Platform
 internal import StreamEngine
+
+/// A dataset's renamed columns: what they are called now, by the folded names that have gone.
+package typealias DatasetRenames = @Sendable (DatasetName) -> [String: String]
+
+extension StreamHost {
+    /// Before the host is opened.
+    package func followDatasets(by renames: @escaping DatasetRenames) {
+        lookups.datasetRenames.withLock { $0 = Callback(renames) }
+    }
+}
 
 /// Rows by key of a relation in DuckDB's catalog, a table or a dataset, as last committed. A chunk's keys are one query.
 final class RelationLookup: ConvertingLookup {
@@ -15,11 +26,14 @@ final class RelationLookup: ConvertingLookup {
     private let list: String
     /// Connections that nobody uses, by whether they have the stream's zone and dialect, which conversions need.
     private let idle: Lock<[Bool: [Connection]]> = Lock([:])
+    private let findRenames: @Sendable () -> [String: String]
 
     init(_ input: LookupInput, of reader: StreamObject, _ host: StreamHost) throws(LeibrixError) {
         (database, library) = (host.database, host.library(reader))
         relation = "lbx.\(sqlIdentifier(input.schema)).\(sqlIdentifier(input.name))"
         columns = input.columns
+        let renames: DatasetRenames? = input.table == nil ? host.lookups.datasetRenames.withLock { $0 }?.call : nil
+        findRenames = { renames?(DatasetName(schema: input.schema, name: input.name)) ?? [:] }
         let references: ColumnReferences = try ColumnReferences(serialized: host.parser.parse(reader).serialized)
         list = input.columns.map {
             references.mayRead($0.name, of: input.name) ? Self.value(of: $0, mayBeRetyped: input.table == nil) : "NULL"
@@ -61,6 +75,17 @@ final class RelationLookup: ConvertingLookup {
         return LookupAnswer(rows: Batch.rows(rows.map { Array($0.dropFirst()) }, columns), keyRows: keyRows)
     }
 
+    /// The relation, in which renamed columns also have the names that the stream was planned with.
+    private var source: String {
+        let renames: [String: String] = findRenames()
+        let former: [String] = columns.compactMap { column in
+            renames[ColumnDefinition.folded(column.name)].map {
+                "\(sqlIdentifier($0)) AS \(sqlIdentifier(column.name))"
+            }
+        }
+        return former.isEmpty ? relation : "(SELECT \(former.joined(separator: ", ")), * FROM \(relation))"
+    }
+
     private func query(_ keys: [LookupColumn], count: Int) -> String {
         var unnested: [String] = ["unnest(range(\(count))) AS i"]
         var conditions: [String] = []
@@ -77,6 +102,6 @@ final class RelationLookup: ConvertingLookup {
             conditions.append("\(value) = k.k\(place)")
         }
         return "SELECT k.i, \(list) FROM (SELECT \(unnested.joined(separator: ", "))) k "
-            + "JOIN \(relation) r ON \(conditions.joined(separator: " AND ")) ORDER BY ALL"
+            + "JOIN \(source) r ON \(conditions.joined(separator: " AND ")) ORDER BY ALL"
     }
 }

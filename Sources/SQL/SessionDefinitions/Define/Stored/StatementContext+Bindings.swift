@@ -20,7 +20,6 @@ extension StatementContext {
     /// `FunctionDefinition.columnMark` of a new function. It is empty if the body names a relation that does not exist
     /// yet, as in a dump: such a function is bound to the columns that its datasets begin with.
     func columnMark(of function: FunctionDefinition) async throws(LeibrixError) -> String {
-        guard function.language == "sql" else { return "" }
         let resolver = RelationResolver(self)
         func schema(of name: String) -> String? {
             let own: [String] = function.settings["search_path"] ?? []
