@@ -8,6 +8,7 @@
 package import Base
 internal import FairShare
 package import Platform
+internal import Synchronization
 internal import Usage
 
 package final class Admission: Sendable {
@@ -192,6 +193,7 @@ package final class Admission: Sendable {
         let (usage, begun): (ProcessUsage, UInt64) = (.own, Clock.system.monotonicNanos())
         usage.add(1, to: .runningStatements)
         ProcessActivity.note()
+        turn.control?.givesWay.store(turn.givesWay, ordering: .relaxed)
         turn.run()
         let ended: UInt64 = Clock.system.monotonicNanos()
         turn.control?.chargeTurn(elapsedNanos: ended - begun)

@@ -13,6 +13,7 @@ internal import QueryChecks
 package import QueryRouter
 internal import Scheduling
 package import StoredSubqueries
+internal import Synchronization
 
 package final class Engine: Sendable {
     package let executors: ExecutorPool
@@ -206,6 +207,7 @@ package final class Engine: Sendable {
         let (routed, observed, isRestricted) = (request.routed, request.observed, !request.profile.rowPolicies.isEmpty)
         let giveBack: @Sendable (Executor) -> Void = { [self] executor in
             observed?.leaves(executor.connection)
+            executor.givesWay = false
             let scannedRows: Int = executor.connection.takeScannedRows()
             routed?.ended(scannedRows: scannedRows)
             control.note(scannedRows: scannedRows, isShown: !isRestricted)
@@ -254,6 +256,7 @@ package final class Engine: Sendable {
         executor.connection.setMoment(request.momentMicros)
         executor.connection.setSession(request.session, replay: request.replay)
         executor.connection.revive()
+        executor.givesWay = control.givesWay.load(ordering: .relaxed)
         if !isDryRun, let profile = request.genericProfile,
             var result = try runGenericPlan(request, profile, executor, control)
         {

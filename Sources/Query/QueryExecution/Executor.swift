@@ -29,6 +29,8 @@ package final class Executor: @unchecked Sendable {
 
     /// Plans that may hold the memory of their last run.
     private var ran: [CachedPlan] = []
+    /// For one statement. DuckDB's usual workers would run its tasks at the priority of everybody else's.
+    var givesWay: Bool = false { didSet { if givesWay != oldValue { connection.giveWay(givesWay) } } }
 
     package init(
         number: Int, connection: Connection, admission: AggregateAdmission? = nil, budget: SharedBudget? = nil,

@@ -48,6 +48,9 @@ package final class StatementControl: Sendable {
         var chargedNanos: Int = 0
         /// When a loop was last charged.
         var loopNanos: UInt64?
+        var tally: ScanTally?
+        /// The part of `tally` that is this statement's.
+        var talliedRows: Int = 0
 
         mutating func chargeCPU() {
             guard let used = cpu.usedNanos else { return }
@@ -63,6 +66,8 @@ package final class StatementControl: Sendable {
     /// It waits behind short statements.
     package let isLong: Bool
     package let lane: Admission.Lane
+    /// Whether its current turn has a thread of low priority.
+    let givesWay = Atomic<Bool>(false)
 
     package init(isLong: Bool = false, measuresCPU: Bool = false, lane: Admission.Lane = .statements) {
         (self.isLong, self.lane) = (isLong, lane)
@@ -75,10 +80,10 @@ package final class StatementControl: Sendable {
     var meter: UsageMeter? { state.withLock { $0.meter } }
 
     /// Says who pays for it. A later call changes nothing: the statement may be running by then.
-    package func charge(to meter: UsageMeter) {
+    package func charge(to meter: UsageMeter, scans: ScanTally? = nil) {
         state.withLock { state in
             guard state.meter == nil else { return }
-            state.meter = meter
+            (state.meter, state.tally) = (meter, scans)
             if meter.hasQuota, state.connection == nil { state.cpu.usedNanos = state.cpu.usedNanos ?? 0 }
         }
     }
@@ -143,7 +148,11 @@ package final class StatementControl: Sendable {
 
     func note(scannedRows: Int, isShown: Bool) {
         if isShown { scanned.store(scannedRows, ordering: .relaxed) }
-        meter?.add(scannedRows: scannedRows)
+        state.withLock { state in
+            state.meter?.add(scannedRows: scannedRows)
+            // A query runs again after each round of its functions' answers, and counts once.
+            state.tally?.add(rows: scannedRows - exchange(&state.talliedRows, with: scannedRows))
+        }
     }
 
     /// Looks at the memory. The first time is before the statement has any.

@@ -13,6 +13,9 @@ int64_t lbx_connection_take_task_nanos(duckdb_connection connection);
 // Whether half of the instance's working memory is in use. Any thread.
 bool lbx_connection_is_memory_short(duckdb_connection connection);
 
+// While this is set, its tasks go to workers with the calling thread's low priority. No query may be active.
+void lbx_connection_give_way(duckdb_connection connection, bool gives_way);
+
 // The rows that the connection's scan token sees of a query's tables. They outlive the transaction, and hold no lock.
 typedef struct lbx_table_rows lbx_table_rows;
 // NULL if one cannot be read.

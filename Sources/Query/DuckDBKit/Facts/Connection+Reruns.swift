@@ -72,6 +72,9 @@ extension Connection {
         unsafe lbx_rerun_begin_beside(handle, original.handle, facts.dependencies.handle)
     }
 
+    /// While this is set, its tasks go to workers with the calling thread's low priority. No query may be active.
+    package func giveWay(_ givesWay: Bool) { unsafe lbx_connection_give_way(handle, givesWay) }
+
     package func endRerun() { unsafe lbx_rerun_end(handle) }
 
     /// Within a rerun: while `body` runs, this thread calls `pause` before each of DuckDB's tasks. It may block there.
