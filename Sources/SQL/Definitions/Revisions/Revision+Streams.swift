@@ -20,8 +20,10 @@ extension Revision {
         let secrets = statements.prefix(done).reduce(into: [:]) { $0.merge(StreamObject.secrets(in: $1)) { $1 } }
         let changed: [SpecOption] = secrets.sorted { $0.key < $1.key }.map { SpecOption($0.key, .string($0.value)) }
             .filter { new in !old.options.contains { $0.name == new.name && $0.value == new.value } }
-        guard changed.isEmpty || old.kind != .lookup else {
-            self.init(replacing: .lookupTable)
+        let isAlterable: Bool =
+            old.kind == .source || changed.allSatisfy { old.kind == .sink && SinkOptions.isCredential($0.name) }
+        guard isAlterable else {
+            self.init(replacing: .stream)
             return
         }
         let rotation = "ALTER \(old.kind.rawValue) \(sqlIdentifierIfNeeded(old.name)) SET \(changed.sql)"

@@ -4,6 +4,11 @@ internal import Platform
 
 /// ALTER SINK … SET
 package enum SinkOptions {
+    /// A secret that does not also name the target, as an address with a login does.
+    package static func isCredential(_ option: String) -> Bool {
+        SpecOption.isSecret(option) && !["uri", "connection"].contains(where: option.lowercased().hasSuffix)
+    }
+
     /// The options hold from the sink's next commit on. `text` is the statement, for SHOW CREATE. Blocks.
     package static func change(_ changes: [SpecOption], of sink: StreamObject, text: String, _ host: StreamHost)
         throws(LeibrixError)

@@ -87,14 +87,16 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
         LeibrixError(
             .streamConfiguration, "option \"\(option.name)\" of this sink cannot be changed",
             hint:
-                "Kafka, PostgreSQL and lake sinks can change, without variables: \(alterable.joined(separator: ", ")).",
+                "Kafka, PostgreSQL and lake sinks can change, without variables: passwords, secrets, tokens, "
+                + alterable.joined(separator: ", ") + ".",
             position: option.position)
     }
 
     /// Throws what the connector refuses. Any thread.
     func check(_ changes: [SpecOption], after options: [SpecOption]) throws(LeibrixError) {
-        for change in changes where !Self.alterable.contains(change.name) || change.value.shownText.contains("$") {
-            throw Self.unalterable(change)
+        for change in changes {
+            let isAlterable: Bool = Self.alterable.contains(change.name) || SinkOptions.isCredential(change.name)
+            guard isAlterable, !change.value.shownText.contains("${") else { throw Self.unalterable(change) }
         }
         _ = try makeSink(options.overridden(by: changes))
     }
