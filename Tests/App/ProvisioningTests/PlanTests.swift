@@ -20,11 +20,70 @@ import Testing
         }
     }
 
-    @Test func aViewThatCallsAFunctionWaitsForItsDataset() throws {
-        let files = base + "CREATE FUNCTION f(n int) RETURNS int RETURN n; CREATE VIEW v AS SELECT f(n) FROM d"
+    @Test func onlyAStreamWaitsForItsDataset() throws {
+        let files = base + "CREATE FUNCTION f(n int) RETURNS int RETURN n; CREATE VIEW v AS SELECT f(n) FROM d;"
+        let parts = "CREATE INDEX i ON d (n); CREATE ROLLUP r ON d AS SELECT count(*) FROM d"
+        for steps in [try plan(from: "", to: files + parts).outline, try plan(from: files + parts, to: "").outline] {
+            #expect(steps.first == "BEGIN" && steps.firstIndex(of: "COMMIT") == steps.count - 1)
+        }
         #expect(
-            try plan(from: "", to: files).outline.prefix(6) == [
-                "BEGIN", "CREATE CATALOG c", "CREATE DATASET d", "COMMIT", "REFRESH DATASET public.d", "BEGIN",
+            try plan(from: "", to: base + "CREATE MATERIALIZED VIEW m AS SELECT count(*) FROM d").outline.suffix(3) == [
+                "COMMIT", "REFRESH DATASET public.d", "CREATE MATERIALIZED VIEW",
+            ])
+    }
+
+    /// Ana reads the dataset through a view, by a membership.
+    let shared = """
+        CREATE ROLE bi; CREATE ROLE ana; GRANT bi TO ana; CREATE CATALOG c WITH (type = 'parquet');
+        CREATE DATASET d FROM c.t WHERE n < 1; CREATE POLICY p ON d USING (n < 2);
+        CREATE VIEW v AS SELECT n FROM d WHERE n < 3; GRANT SELECT ON v TO bi;
+        """
+
+    @Test func aReloadPrecedesWiderRights() throws {
+        let files = shared.replacing("n < 1", with: "true") + "CREATE ROLE bo; GRANT bi TO bo"
+        #expect(try plan(from: shared, to: files).outline.prefix(2) == ["CREATE OR REPLACE", "BEGIN"])
+    }
+
+    @Test(arguments: [
+        ("n < 2", "false"), ("n < 3", "false"), ("GRANT bi TO ana;", ""), ("GRANT SELECT ON v TO bi;", ""),
+        ("CREATE ROLE ana; GRANT bi TO ana;", ""),
+    ]) func aReloadCommitsWithNarrowerRights(old: String, new: String) throws {
+        let files = shared.replacing("n < 1", with: "true").replacing(old, with: new)
+        for more in ["", "CREATE MATERIALIZED VIEW m AS SELECT count(*) FROM d; GRANT SELECT ON m TO bi"] {
+            let made = try plan(from: shared, to: files + more)
+            let rest = made.outline.drop { $0 != "COMMIT" }.dropFirst()
+            #expect(made.outline.first == "BEGIN" && made.changes.contains(where: \.interruptsServing))
+            #expect(
+                Array(rest) == ["REFRESH DATASET public.d"]
+                    + (more.isEmpty ? [] : ["CREATE MATERIALIZED VIEW", "GRANT SELECT ON"]))
+        }
+    }
+
+    @Test func rightsThatCannotCommitWithAReloadAreRefused() {
+        let files = shared.replacing("n < 1", with: "true").replacing("n < 2", with: "n IN (SELECT n FROM m)")
+        #expect(throws: LeibrixError.self) {
+            try plan(from: shared, to: files + "CREATE MATERIALIZED VIEW m AS SELECT max(n) AS n FROM d")
+        }
+    }
+
+    @Test func readersOfAViewAreToldOfAChangeBelowIt() throws {
+        #expect(
+            try plan(from: shared, to: shared.replacing("n < 2", with: "true")).accessLines
+                == ["ana", "bi"].map { "\($0) differs policy p on public.d changes, through view public.v" })
+    }
+
+    @Test func foreignKeysFollowTheirDatasets() throws {
+        let files = """
+            CREATE DATASET a (n, CONSTRAINT k FOREIGN KEY (n) REFERENCES b (n), PRIMARY KEY (n)) FROM c.t;
+            CREATE DATASET b (FOREIGN KEY (n, m) REFERENCES a) FROM c.t
+            """
+        #expect(
+            try plan(from: base, to: base + files).changes.map { $0.put + $0.attach } == [
+                [
+                    "CREATE DATASET a (n, PRIMARY KEY (n)) FROM c.t",
+                    "ALTER DATASET public.a ADD CONSTRAINT k FOREIGN KEY (n) REFERENCES b (n)",
+                ],
+                ["CREATE DATASET b  FROM c.t", "ALTER DATASET public.b ADD FOREIGN KEY (n, m) REFERENCES a"],
             ])
     }
 

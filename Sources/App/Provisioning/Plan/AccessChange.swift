@@ -10,37 +10,48 @@ package struct AccessChange: Sendable, Hashable {
     package let direction: Direction
     /// Such as "SELECT on dataset sales.orders".
     package let what: String
+}
 
-    static func all(from old: [DefinitionKey: Definition], to new: [DefinitionKey: Definition], _ changes: [Change])
-        -> [AccessChange]
-    {
+/// How a plan changes what roles can read.
+struct AccessReport {
+    private(set) var changes: [AccessChange] = []
+    /// The objects of which somebody may see less afterwards, for another reason than a dataset's new rows.
+    private(set) var narrowed: Set<DefinitionKey> = []
+    /// As they are before the plan. Others have nobody who could see a difference.
+    let readers: Readers
+
+    init(from old: [DefinitionKey: Definition], to new: [DefinitionKey: Definition], _ planned: [Change]) {
         let (before, after) = (Rights(old), Rights(new))
+        readers = Readers(old)
         let everybody: String = PrivilegeGrant.everybody
         let roles: [String] = Set((old.keys + Array(new.keys)).filter { $0.family == .role }.map(\.name)).sorted()
-        let causes: [Cause] = changes.compactMap { Cause($0) }
-        var all: [AccessChange] = []
+        let causes: [Cause] = planned.compactMap { Cause($0) }
         var common: Set<AccessChange> = []
         for role in [everybody] + roles.filter({ $0 != everybody }) {
             let (had, has) = (before.of(role), after.of(role))
-            var own: [(Direction, String)] = has.beyond(had).map { (.gains, $0) } + had.beyond(has).map { (.loses, $0) }
-            let memberships: Set<String> = before.roles(of: role).union(after.roles(of: role))
-            for cause in causes where had.reaches(cause.object) && has.reaches(cause.object) {
-                if cause.roles?.isDisjoint(with: memberships) != true { own.append((.differs, cause.text)) }
+            var own: [(AccessChange.Direction, String)] =
+                has.beyond(had).map { (.gains, $0.text) } + had.beyond(has).map { (.loses, $0.text) }
+            for right in had.beyond(has) {
+                // LOGIN and the like concern all that the role has reached.
+                narrowed.formUnion(right.object.map { [$0] } ?? (had.isAdministrator ? Set(old.keys) : had.objects))
             }
-            for (policy, roles) in after.policies where old[policy.key] != nil {
-                let applies: [Bool] = [before, after].map { !$0.roles(of: role).isDisjoint(with: roles) }
-                guard applies[0] != applies[1], let relation = policy.parent, had.reaches(relation),
-                    has.reaches(relation)
-                else { continue }
-                own.append((.differs, "\(policy.title) \(applies[1] ? "now applies" : "no longer applies")"))
+            let memberships: [Set<String>] = [before, after].map { $0.roles(of: role) }
+            for cause in causes + Cause.all(after.policies.filter { old[$0.0.key] != nil }, memberships) {
+                let reached: [DefinitionKey] = readers.of(cause.object).filter { had.reaches($0) && has.reaches($0) }
+                for key in reached.sorted() {
+                    // A view reads a table with its owner's rights, and what lies between may have other owners.
+                    let isDirect: Bool = key == cause.object
+                    let owners: [String] = isDirect ? [] : readers.withInputs([key]).compactMap { old[$0]?.owner }
+                    let all = Set(memberships.joined() + owners.flatMap { before.roles(of: $0) })
+                    guard cause.roles?.isDisjoint(with: all) != true else { continue }
+                    own.append((.differs, cause.text + (isDirect ? "" : ", through \(old[key]?.title ?? key.sql)")))
+                    if !cause.isOnlyReload || readers.isReadByPolicy(cause.object) { narrowed.insert(key) }
+                }
             }
-            for (direction, what) in own
-            where !common.contains(AccessChange(role: "PUBLIC", direction: direction, what: what)) {
-                all.append(AccessChange(role: role == everybody ? "PUBLIC" : role, direction: direction, what: what))
-            }
-            if role == everybody { common = Set(all) }
+            changes += own.filter { !common.contains(AccessChange(role: "PUBLIC", direction: $0, what: $1)) }
+                .map { AccessChange(role: role == everybody ? "PUBLIC" : role, direction: $0, what: $1) }
+            if role == everybody { common = Set(changes) }
         }
-        return all
     }
 
     /// A change by which an object shows other rows or columns to the same readers.
@@ -49,6 +60,18 @@ package struct AccessChange: Sendable, Hashable {
         /// nil for all readers.
         var roles: Set<String>?
         let text: String
+        var isOnlyReload: Bool = false
+
+        private init(_ object: DefinitionKey, _ text: String) { (self.object, self.text) = (object, text) }
+
+        /// The policies that apply to a role with only one of its two `memberships`, the old and the new.
+        static func all(_ policies: [(Definition, Set<String>)], _ memberships: [Set<String>]) -> [Cause] {
+            policies.compactMap { policy, roles in
+                let applies: [Bool] = memberships.map { !$0.isDisjoint(with: roles) }
+                guard applies[0] != applies[1], let relation = policy.parent else { return nil }
+                return Cause(relation, "\(policy.title) \(applies[1] ? "now applies" : "no longer applies")")
+            }
+        }
 
         init?(_ change: Change) {
             if change.key.family == .policy, let parent = (change.new ?? change.old)?.parent {
@@ -57,15 +80,15 @@ package struct AccessChange: Sendable, Hashable {
                 roles = Set([change.old, change.new].flatMap { $0?.policyRoles ?? [] })
                 return
             }
-            guard let old = change.old, let new = change.new, [.table, .function].contains(change.key.family) else {
-                return nil
-            }
+            guard let old = change.old, let new = change.new, change.key.isReadable else { return nil }
             object = change.key
             if (old.isRowSecurityEnabled == true) != (new.isRowSecurityEnabled == true) {
                 text =
                     "the row security of \(change.title) is turned \(new.isRowSecurityEnabled == true ? "on" : "off")"
+            } else if (old.isRowSecurityForced == true) != (new.isRowSecurityForced == true) {
+                text = "the row security of \(change.title) changes for its owner"
             } else if change.revision.replaces || change.removes || old.owner != new.owner {
-                text = "\(change.title) is redefined"
+                (text, isOnlyReload) = ("\(change.title) is redefined", change.revision.action == .reload)
             } else {
                 return nil
             }
@@ -89,11 +112,12 @@ private struct Rights {
 
         func reaches(_ object: DefinitionKey) -> Bool { objects.contains(object) }
 
-        func beyond(_ other: Held) -> [String] {
+        func beyond(_ other: Held) -> [Right] {
             guard !other.isAdministrator else { return [] }
-            guard !isAdministrator else { return ["everything, as an administrator"] }
+            guard !isAdministrator else { return [Right(object: nil, text: "everything, as an administrator")] }
             let texts = Set(other.rights.map(\.text))
-            return rights.subtracting(other.rights).filter { $0.whole.map(texts.contains) != true }.map(\.text).sorted()
+            return rights.subtracting(other.rights).filter { $0.whole.map(texts.contains) != true }
+                .sorted { $0.text < $1.text }
         }
     }
 
@@ -149,7 +173,7 @@ private struct Rights {
         var held = Held(
             rights: Set(
                 all.filter { right in
-                    guard let object = right.object, [.table, .function].contains(object.family) else { return true }
+                    guard let object = right.object, object.isReadable else { return true }
                     return usable.contains(object.schema)
                 }))
         held.objects = Set(held.rights.compactMap(\.object))

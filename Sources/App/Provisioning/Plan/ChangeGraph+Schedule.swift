@@ -1,6 +1,7 @@
 // Puts the steps in order, and as many as possible into one transaction. The schedule is built from its end: a step
 // joins the last transaction unless a statement that no transaction takes has to follow it. So grants and policies
 // change together, and an earlier transaction has only what such a statement needs, which nobody can read yet.
+// A dataset's new version either loads before any right changes, or commits with the rights: see `tieReloads`.
 internal import Base
 package import Definitions
 internal import SQLSyntax
@@ -25,11 +26,14 @@ extension ChangeGraph {
         case step(DefinitionKey, Stage)
         case load(DefinitionKey)
         /// Points that many steps precede and many follow.
-        case rolesExist, objectsExist, rightsAreGone
+        case rolesExist, objectsExist, rightsAreGone, versionsServe, streamsAreRestricted, tiedStepsAreDone
     }
 
-    mutating func schedule() throws(LeibrixError) -> [StepBatch] {
-        var nodes: [Node] = [.rolesExist, .objectsExist, .rightsAreGone]
+    /// The changes of the `tied` objects and of their policies get one transaction.
+    mutating func schedule(tying tied: Set<DefinitionKey>) throws(LeibrixError) -> [StepBatch] {
+        var nodes: [Node] = [
+            .rolesExist, .objectsExist, .rightsAreGone, .versionsServe, .streamsAreRestricted, .tiedStepsAreDone,
+        ]
         var edges: [(Node, Node)] = []
         let keys: [DefinitionKey] = changes.keys.sorted()
         for stage in [Stage.drop, .put, .attach] {
@@ -38,6 +42,7 @@ extension ChangeGraph {
         var loads: Set<DefinitionKey> = []
         for change in keys.compactMap({ changes[$0] }) {
             edges += order(of: change)
+            if change.interruptsServing { loads.insert(change.key) }
             for dataset in loadsNeeded(by: change) {
                 loads.insert(dataset)
                 edges.append((.load(dataset), .step(change.key, .put)))
@@ -48,6 +53,8 @@ extension ChangeGraph {
             guard let change = changes[dataset], change.verb != .change else { continue }
             edges.append((.step(dataset, change.new?.exceptions.isEmpty == false ? .attach : .put), .load(dataset)))
         }
+        edges += orderAfterReloads(nodes, edges)
+        edges += try tie(tied, nodes, edges)
         let numbers = Dictionary(uniqueKeysWithValues: zip(nodes, 0...))
         let steps: [Step?] = nodes.map(step)
         let layers: [Layering.Layer] = Layering.layers(
@@ -58,31 +65,89 @@ extension ChangeGraph {
             .filter { !$0.steps.isEmpty }
     }
 
+    /// A version that loads beside the old one precedes every step that it does not need, such as a new grant.
+    private func orderAfterReloads(_ nodes: [Node], _ edges: [(Node, Node)]) -> [(Node, Node)] {
+        let reloads: [Node] = changes.keys.sorted().filter { changes[$0]?.loadsBesideOldVersion == true }
+            .map { .step($0, .put) }
+        guard !reloads.isEmpty else { return [] }
+        let needed: Set<Node> = Self.reached(from: reloads, edges.map { ($1, $0) })
+        let others: [Node] = nodes.filter { !needed.contains($0) && step($0) != nil }
+        return reloads.map { ($0, .versionsServe) } + others.map { (.versionsServe, $0) }
+    }
+
+    /// Whatever no transaction takes, and has to follow one of the tied steps, follows them all.
+    private func tie(_ tied: Set<DefinitionKey>, _ nodes: [Node], _ edges: [(Node, Node)]) throws(LeibrixError)
+        -> [(Node, Node)]
+    {
+        let members: [Node] = nodes.filter { node in
+            guard case .step(let key, _) = node, let object = changes[key]?.new ?? changes[key]?.old,
+                tied.contains(key.family == .policy ? object.parent ?? key : key)
+            else { return false }
+            // What is created again outside a transaction has no readers meanwhile.
+            let relation: Node = .step(object.parent ?? key, .put)
+            let isRemade: Bool = changes[object.parent ?? key]?.removes == true && step(relation) != nil
+            return step(node) != nil && isTransactional(node) && !(isRemade && !isTransactional(relation))
+        }
+        guard !members.isEmpty else { return [] }
+        let later: Set<Node> = Self.reached(from: members, edges)
+        let outside: [Node] = nodes.filter { later.contains($0) && step($0) != nil && !isTransactional($0) }
+        let tooLate: Set<Node> = Self.reached(from: outside, edges)
+        if let late = members.first(where: tooLate.contains).flatMap(step) {
+            throw LeibrixError(
+                .configuration,
+                "\(late.title) cannot change in the transaction of a reloaded dataset that its rights concern",
+                hint: "Apply the change of the rights by itself first, and then that of the dataset.")
+        }
+        return members.map { ($0, .tiedStepsAreDone) } + outside.map { (.tiedStepsAreDone, $0) }
+    }
+
+    /// With the nodes themselves.
+    private static func reached(from nodes: [Node], _ edges: [(Node, Node)]) -> Set<Node> {
+        let later: [Node: [(Node, Node)]] = Dictionary(grouping: edges, by: \.0)
+        var (found, open): (Set<Node>, [Node]) = (Set(nodes), nodes)
+        while let node = open.popLast() { open += (later[node] ?? []).map(\.1).filter { found.insert($0).inserted } }
+        return found
+    }
+
     /// Pairs of an earlier and a later step. Those of objects that do not change are ignored.
     private mutating func order(of change: Change) -> [(Node, Node)] {
         let key: DefinitionKey = change.key
         let (drop, put, attach) = (Node.step(key, .drop), Node.step(key, .put), Node.step(key, .attach))
         var edges: [(Node, Node)] = [(drop, put), (put, attach)]
-        if !change.attach.isEmpty { edges += [(.rolesExist, attach), (attach, .rightsAreGone)] }
+        if !change.attach.isEmpty { edges.append((.rolesExist, attach)) }
+        if !change.attach.isEmpty, change.mayTakeRights { edges.append((attach, .rightsAreGone)) }
+        if !change.removes, !change.drop.isEmpty { edges.append((drop, .streamsAreRestricted)) }
+        if change.interruptsServing { edges.append((.streamsAreRestricted, put)) }
         switch key.family {
-        case .role: edges = [(put, .rolesExist), (put, attach)] + edges.dropFirst(2) + [(.rightsAreGone, drop)]
-        case .policy: edges += [(.rolesExist, put), (put, .rightsAreGone)]
+        case .role:
+            edges = edges.dropFirst() + [(.rightsAreGone, drop)] + (change.old == nil ? [(put, .rolesExist)] : [])
+        case .policy: edges += [(.rolesExist, put)] + (change.old == nil ? [] : [(put, .rightsAreGone)])
         case .schema where change.new?.owner != nil: edges.append((.rolesExist, put))
         case .defaults: edges.append((.objectsExist, attach))
         case .table, .function: edges.append((put, .objectsExist))
         default: break
         }
-        if change.removes, key.family != .role { edges.append((drop, .rightsAreGone)) }
+        if change.removes || !change.drop.isEmpty, key.family != .role { edges.append((drop, .rightsAreGone)) }
         if key.family == .policy, let parent = (change.new ?? change.old)?.parent {
             edges.append((put, .step(parent, .attach)))
         }
         for used in after.of(key) where key.family != .role {
             let isOpen: Bool = changes[used]?.new?.exceptions.isEmpty == false && key.family != .policy
-            edges.append((.step(used, isOpen ? .attach : .put), put))
+            if change.new?.kind != .dataset || used.family != .table {
+                edges.append((.step(used, isOpen ? .attach : .put), put))
+            } else if change.revision.action != .reload {
+                edges.append((.step(used, .put), attach))
+            } else if server[used]?.hasPrimaryKey != true || changes[used]?.removes == true {
+                edges.append((.step(used, .put), put))
+            }
         }
         // A part goes with its relation.
         let remover: DefinitionKey = change.old?.parent.flatMap { changes[$0]?.removes == true ? $0 : nil } ?? key
         for used in before.of(key) where used != remover {
+            // A stream that goes must not get a new version's rows.
+            if changes[used]?.revision.action == .reload, change.removes, change.old?.kind.isStreaming == true {
+                edges.append((drop, .step(used, .put)))
+            }
             guard let other = changes[used], other.removes || other.revision.action == .restart else { continue }
             if change.removes {
                 edges.append((.step(remover, .drop), .step(used, .drop)))
@@ -109,12 +174,9 @@ extension ChangeGraph {
             let object = stage == .drop ? change.old : change.new
         else { return false }
         switch (object.kind, stage) {
-        // DROP ROLE looks at the committed datasets' grants.
-        case (.role, .drop): return false
-        case (.catalog, .drop), (.mirror, .put), (.rollup, _), (.model, _), (.page, _): return false
-        case (.index, _):
-            return object.parent.flatMap { (stage == .drop ? server : target.objects)[$0] }?.kind != .dataset
-        case (.dataset, .put): return change.isTransactionalForDataset
+        case (.catalog, .drop): return !object.mayHaveHadMirrors
+        case (.mirror, .put), (.model, _), (.page, _): return false
+        case (.dataset, .put): return !change.loadsBesideOldVersion
         // The relation of a stream's late rows is the stream's.
         case (.table, _): return !after.hasMaker(key)
         default: return !object.kind.isStreaming
@@ -136,15 +198,11 @@ extension ChangeGraph {
 }
 
 extension Change {
-    /// New versions and keys wait for a load.
-    fileprivate var isTransactionalForDataset: Bool {
-        revision.action != .reload
-            && !revision.statements.contains { statement in
-                if case .administration(.dataset(.changeKey))? = (try? ParsedStatement(statement))?.statement {
-                    true
-                } else {
-                    false
-                }
-            }
+    fileprivate var loadsBesideOldVersion: Bool { revision.action == .reload && !interruptsServing }
+
+    /// Whether its last step may take something from a role. A stream's grants are revoked in its first.
+    fileprivate var mayTakeRights: Bool {
+        guard let old, !removes else { return false }
+        return !old.kind.isStreaming || old.owner != new?.owner
     }
 }

@@ -74,9 +74,15 @@ struct ChangeGraph {
                 old.isRowSecurityForced = old.isRowSecurityForced ?? false
                 if !isNew { try Self.requireReachable(new, from: old) }
                 change.attach = new.attachments(after: old)
+                try change.postponeForeignKeys()
+                if new.kind.isStreaming, change.put.isEmpty {
+                    // No transaction takes them, so they come before the changes that may show more.
+                    change.drop = change.attach.filter { $0.hasPrefix("REVOKE ") }
+                    change.attach.removeAll { $0.hasPrefix("REVOKE ") }
+                }
             }
             change.discardsState = (change.removes || change.revision.action == .restart) && holdsState(change.key)
-            let isEmpty: Bool = !change.removes && change.put.isEmpty && change.attach.isEmpty
+            let isEmpty: Bool = !change.removes && (change.drop + change.put + change.attach).isEmpty
             changes[change.key] = isEmpty ? nil : change
         }
     }
@@ -104,7 +110,7 @@ struct ChangeGraph {
 
     /// At most; whose they are does not matter, since revoking more does no harm.
     private static func defaultGrants(of new: Definition, _ defaults: [Definition]) -> Set<Grant> {
-        guard [.table, .function].contains(new.key.family), new.kind != .sink, new.exceptions.isEmpty else { return [] }
+        guard new.key.isReadable, new.kind != .sink, new.exceptions.isEmpty else { return [] }
         let detail: String = new.key.family == .function ? "FUNCTIONS" : "TABLES"
         let grants = defaults.filter { $0.key.detail == detail && ["", new.key.schema].contains($0.key.schema) }
             .flatMap(\.grants)
@@ -121,27 +127,35 @@ struct ChangeGraph {
             hint: "Remove private = false and the REVOKE, and grant it to its readers.")
     }
 
-    /// The datasets that must have loaded before the object's statement can be bound. Until then their sources
-    /// describe them, but only to a policy of their own, and to views that read and call nothing else.
-    mutating func loadsNeeded(by change: Change) -> [DefinitionKey] {
-        guard let new = change.new, !change.put.isEmpty, ![.dataset, .index, .model].contains(new.kind) else {
-            return []
+    /// Decides which new versions of datasets commit with the rights, and returns the objects whose changes must then
+    /// be in the same transaction. Any other version loads first, beside the old one: its readers keep all that they
+    /// had, so meanwhile nobody sees more than afterwards.
+    mutating func tieReloads(to report: AccessReport) -> Set<DefinitionKey> {
+        var tied: Set<DefinitionKey> = []
+        for key in changes.keys.sorted() where changes[key]?.revision.action == .reload && !report.narrowed.isEmpty {
+            let readers: Set<DefinitionKey> = report.readers.of(key)
+            // A catalog's change would be committed before the load, and may give its other datasets other rows.
+            let changesCatalog: Bool = after.of(key).contains { $0.family == .catalog && changes[$0]?.old != nil }
+            guard changesCatalog || !readers.isDisjoint(with: report.narrowed) else { continue }
+            changes[key]?.interruptsServing = true
+            tied.formUnion(report.readers.withInputs(readers))
         }
-        var (open, seen): ([DefinitionKey], Set<DefinitionKey>) = ([new.key], [new.key])
+        return tied.isEmpty ? [] : tied.union(server.keys.filter { $0.family == .role || $0.family == .schema })
+    }
+
+    /// The datasets that must have loaded before the object's statement can be bound. Only streams need that.
+    mutating func loadsNeeded(by change: Change) -> [DefinitionKey] {
+        guard change.new?.kind.isStreaming == true, !change.put.isEmpty else { return [] }
+        var (open, seen): ([DefinitionKey], Set<DefinitionKey>) = ([change.key], [change.key])
         var datasets: [DefinitionKey] = []
-        var isDescribed: Bool = new.kind == .view
         while let key = open.popLast() {
-            for used in after.of(key) where used.family != .schema && seen.insert(used).inserted {
+            for used in after.of(key) where seen.insert(used).inserted {
                 let kind: Definition.Kind? = target.objects[used]?.kind
-                if kind == .dataset {
-                    if new.kind != .policy || used != new.parent { datasets.append(used) }
-                    continue
-                }
-                if kind != .view { isDescribed = false }
+                if kind == .dataset { datasets.append(used) }
                 if kind == .view || used.family == .function { open.append(used) }
             }
         }
-        return isDescribed ? [] : datasets.sorted()
+        return datasets.sorted()
     }
 
     /// A materialized view does if its rows come from a source.
@@ -161,6 +175,19 @@ extension Definition {
             return create.isOpen
         default: return false
         }
+    }
+
+    /// Of a catalog.
+    var mayHaveHadMirrors: Bool {
+        guard case .administration(.createCatalog(_, _, let options))? = parsed?.statement else { return true }
+        guard case .string(let type)? = options.first(where: { $0.name.name == "type" })?.value else { return true }
+        return [.postgres, .mysql].contains(CatalogType(rawValue: type))
+    }
+
+    /// Of a dataset.
+    var hasPrimaryKey: Bool {
+        guard case .administration(.createDataset(let create))? = parsed?.statement else { return false }
+        return create.keys.contains { if case .primaryKey = $0.kind { true } else { false } }
     }
 }
 

@@ -14,6 +14,8 @@ package struct Change: Sendable {
     var revision: Revision
     /// Whether it loses rows or positions that no source has.
     package internal(set) var discardsState: Bool = false
+    /// Whether a dataset's new version commits with the rights, and so has no rows until it has loaded.
+    var interruptsServing: Bool = false
     /// The statements of each of its steps.
     var drop: [String] = []
     var put: [String] = []
@@ -67,9 +69,10 @@ package struct TenantPlan: Sendable {
         var graph = ChangeGraph(server: server.objects, target: target, changes: all)
         try graph.spreadRemovals()
         try graph.writeStatements()
-        changes = graph.changes.values.sorted { $0.key < $1.key }
-        guard !changes.isEmpty else { return }
-        batches = try graph.schedule()
-        access = AccessChange.all(from: server.objects, to: target.objects, changes)
+        guard !graph.changes.isEmpty else { return }
+        let report = AccessReport(
+            from: server.objects, to: target.objects, graph.changes.values.sorted { $0.key < $1.key })
+        batches = try graph.schedule(tying: graph.tieReloads(to: report))
+        (changes, access) = (graph.changes.values.sorted { $0.key < $1.key }, report.changes)
     }
 }

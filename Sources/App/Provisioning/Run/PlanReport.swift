@@ -11,7 +11,8 @@ package enum PlanReport {
         for change in plan.changes {
             lines.append(
                 "  \(signs[change.verb] ?? "") \(change.verb) \(change.title)"
-                    + (change.discardsState ? ", which DISCARDS ITS STATE" : ""))
+                    + (change.discardsState ? ", which DISCARDS ITS STATE" : "")
+                    + (change.interruptsServing ? ", whose old rows stop serving when the rights change" : ""))
             guard let new = change.new else { continue }
             if change.revision.replaces || change.removes, ![.model, .page].contains(new.kind), let old = change.old {
                 lines += old.statements.map { indented("was: " + shown($0, of: new, files)) }

@@ -31,6 +31,8 @@ extension Definition {
     package var dropStatement: String {
         switch kind {
         case .policy: "DROP POLICY \(sqlIdentifierIfNeeded(key.detail)) ON \(key.sql)"
+        // A dataset's new version has no index on a column that it lacks.
+        case .index: "DROP INDEX IF EXISTS \(key.sql)"
         // Unlike DROP MIRROR, it can be rolled back.
         case .mirror: "DROP TABLE \(key.sql)"
         default: "DROP \(kind.rawValue.uppercased()) \(key.sql)"

@@ -133,7 +133,11 @@ package struct Revision: Sendable, Equatable {
 
 extension DatasetSpec {
     fileprivate var constraintClauses: [(name: String, definition: String)] {
-        constraints.map { (sqlIdentifierIfNeeded($0.name), $0.definition) }
+        constraints.map { key in
+            // A preview does not know the columns of a key that is yet to be created.
+            let isOpen: Bool = !key.isPrimary && key.referencedColumns.isEmpty
+            return (sqlIdentifierIfNeeded(key.name), String(key.definition.dropLast(isOpen ? "()".count : 0)))
+        }
             + quality.checks.map { (sqlIdentifierIfNeeded($0.name), $0.definition) }
     }
 }

@@ -10,8 +10,9 @@ struct DatasetKeyHandler: StatementWork {
 
     private var specs: [DatasetSpec] { context.datasetDirectory.all.map(\.spec) }
 
-    /// The options of a definition, with its keys and its checks as two of them.
-    func options(of create: CreateDataset) throws(LeibrixError) -> [SpecOption] {
+    /// The options of a definition, with its keys and its checks as two of them. A preview's foreign key may
+    /// reference what is yet to be created.
+    func options(of create: CreateDataset, isPreview: Bool = false) throws(LeibrixError) -> [SpecOption] {
         let dataset = try context.names.createdDataset(create.name)
         let readers = DatasetSpec.readersOption(in: dataset.schema, creator: context.user.name, context.tableCatalog)
         let options: [SpecOption] = create.options.map(\.spec) + [readers]
@@ -20,7 +21,7 @@ struct DatasetKeyHandler: StatementWork {
         let isPrimary = { (key: ConstraintSyntax) in if case .primaryKey = key.kind { true } else { false } }
         var keys: [DatasetConstraint] = []
         for key in create.keys.filter(isPrimary) + create.keys.filter({ !isPrimary($0) && $0.checkText == nil }) {
-            keys.append(try resolve(key, of: dataset, beside: keys))
+            keys.append(try resolve(key, of: dataset, beside: keys, isPreview: isPreview))
         }
         var checks: [DatasetCheck] = []
         for syntax in create.keys {
@@ -80,9 +81,10 @@ struct DatasetKeyHandler: StatementWork {
     }
 
     /// `siblings` are the dataset's other keys.
-    private func resolve(_ syntax: ConstraintSyntax, of dataset: DatasetName, beside siblings: [DatasetConstraint])
-        throws(LeibrixError) -> DatasetConstraint
-    {
+    private func resolve(
+        _ syntax: ConstraintSyntax, of dataset: DatasetName, beside siblings: [DatasetConstraint],
+        isPreview: Bool = false
+    ) throws(LeibrixError) -> DatasetConstraint {
         switch syntax.kind {
         case .primaryKey(let columns):
             // It is shown with an index of its name, which is unique in the schema.
@@ -100,7 +102,13 @@ struct DatasetKeyHandler: StatementWork {
         case .foreignKey(let columns, let target):
             let made = MadeName(columns.map(\.name), "fkey")
             let name = syntax.name?.name ?? Self.freeName(made, for: dataset, siblings.map(\.name).contains)
-            let (table, referenced) = try referencedKey(target, from: dataset, siblings.first(where: \.isPrimary))
+            var (table, referenced): ([String], [String])
+            do throws(LeibrixError) {
+                (table, referenced) = try referencedKey(target, from: dataset, siblings.first(where: \.isPrimary))
+            } catch  where isPreview {
+                let (schema, last) = try context.names.split(target.table)
+                (table, referenced) = ([schema ?? TableCatalog.publicSchema, last.name], target.columns.map(\.name))
+            }
             return DatasetConstraint(
                 name: name, columns: columns.map(\.name), referencedTable: table, referencedColumns: referenced)
         default: throw LeibrixError(.internal, "a dataset has only primary and foreign keys")

@@ -8,6 +8,7 @@ extension StatementContext {
     package func preview(_ create: CreateDataset) throws(LeibrixError) -> DatasetSpec {
         try DatasetSpec.make(
             tenant: user.tenant, name: try names.createdDataset(create.name).key,
-            source: create.source.parts.map(\.name), options: try DatasetKeyHandler(context: self).options(of: create))
+            source: create.source.parts.map(\.name),
+            options: try DatasetKeyHandler(context: self).options(of: create, isPreview: true))
     }
 }

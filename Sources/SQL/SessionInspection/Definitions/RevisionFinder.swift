@@ -69,7 +69,7 @@ struct RevisionFinder: StatementWork {
                 tenant: context.user.tenant, name: name, source: create.source.parts.map(\.name),
                 options: create.options.map(\.spec))
             guard isStored, let old = engine?.definition(of: name) else { return nil }
-            // It may reference a dataset that is yet to be created.
+            // Its statement reports what cannot be previewed.
             return (try? context.preview(create)).map { Revision(from: old, to: $0) } ?? Revision(replacing: .dataset)
         case .stream(.mirror(.create(let name, let source, _, let options))):
             let key = DefinitionKey(.mirror, name)
