@@ -3,6 +3,7 @@
 usage: browser_smoke.py LEIBRIX FOLDER
 """
 import pathlib
+import re
 import sys
 
 from browser import Tab, card, launch, problems
@@ -69,6 +70,7 @@ with server, sync_playwright() as playwright:
     @checked
     def staleness():
         """a page, and a query's result, warn of a dataset whose refreshes fail"""
+        expect(page.get_by_text(re.compile(r"^Data as of \d{4}-\d\d-\d\d .* UTC\.$"))).to_be_visible()
         (lake / "orders.csv").unlink()
         refusal(server, "REFRESH DATASET orders")
         page.reload()

@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import json
 import pathlib
+import re
 import socket
 import sqlite3
 import subprocess
@@ -14,6 +15,7 @@ import urllib.parse
 from check import checked, done, equal
 from own_server import Server, psycopg
 from pages import call, publish, refusal, save, site_flags, site_token, visitor
+from waiting import until
 from web import Client, Issuer, SmallCluster, eventually, log_in
 
 program, folder = sys.argv[1:]
@@ -366,6 +368,18 @@ with Server(program, folder, *FLAGS_WITHOUT_ISSUER) as server:
             equal(visitor(server, "Wide", {"customer": 0}).rows(first), [[0]])
             unread.close()
         assert 60 <= sum(answer.result().get("rows") == [[1]] for answer in answers) < 70
+
+    @checked
+    def _():
+        """a visitor learns the age of stale rows, and not their dataset's name"""
+        run(admin, "CREATE DATASET aged FROM lake.bills WITH (header = true, private = false, fresh_within = '1s')")
+        run(admin, "REFRESH DATASET aged", "CREATE VIEW old AS SELECT note FROM aged")
+        save(admin, "Old", "old")
+        publish(admin, "Old", unfiltered=True)
+        reader, sql = visitor(server, "Old"), 'SELECT * FROM "public"."old"'
+        until(lambda: reader.query(sql).json().get("warnings"))
+        (warning,) = reader.query(sql).json()["warnings"]
+        assert re.fullmatch(r"the data may be stale: some of it is from \d+ seconds? ago", warning["message"]), warning
 
     @checked
     def _():

@@ -316,7 +316,7 @@ final class QueryRunner<Service: HTTPService> {
     // MARK: The statement
 
     /// `beforeRows` is called once the statement has bound its names and has its snapshot. A visitor of a published
-    /// page gets enumerations as text, and of warnings only that the rows may be stale.
+    /// page gets enumerations as text, and of warnings only that the rows may be stale, and their age.
     private func run(
         _ query: QueryRequest, _ session: Service.Sessions.Session, _ body: AnswerBody,
         isForVisitor: Bool = false, beforeRows: () throws(LeibrixError) -> Void = {}
@@ -361,8 +361,14 @@ final class QueryRunner<Service: HTTPService> {
     }
 
     private static func forVisitor(_ warnings: [LeibrixError]) -> [LeibrixError] {
-        guard warnings.contains(where: { $0.code == .notReady }) else { return [] }
-        return [LeibrixError(.notReady, "the data may be stale", hint: "Try again later.", sqlState: "01000")]
+        let stale: [String] = warnings.filter { $0.code == .notReady }.map(\.message)
+        guard !stale.isEmpty else { return [] }
+        // A dataset's warning ends its clause with an age, as in "3 hours ago". Its name stays hidden.
+        let words: [Substring] = stale.flatMap { $0.split(separator: ": ").last?.split(separator: " ") ?? [] }
+        let age: String? = words.indices.dropFirst(2).first { words[$0].hasPrefix("ago") }
+            .map { ": some of it is from \(words[$0 - 2]) \(words[$0 - 1]) ago" }
+        let message: String = "the data may be stale" + (age ?? "")
+        return [LeibrixError(.notReady, message, hint: "Try again later.", sqlState: "01000")]
     }
 }
 
