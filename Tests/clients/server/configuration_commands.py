@@ -6,6 +6,7 @@ usage: configuration_commands.py LEIBRIX FOLDER
 import json
 import subprocess
 import sys
+from functools import partial
 
 from check import checked, done, equal
 from configurations import ROWS
@@ -113,6 +114,36 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """a wider dataset and a narrower policy commit together or not at all, and apply waits for the rows"""
+        narrow = edited("default/b_orders.sql", "lake.orders", "lake.orders WHERE id < 10")
+        cli.run("apply", narrow)
+        wide = edited("default/b_orders.sql", "region = 'eu'", "id < 4")
+        broken = wide | {"default/z.sql": "CREATE VIEW z AS SELECT missing FROM sales.orders"}
+        has(cli.run("apply", broken, status=1), "old rows stop serving", "changes, through view sales.report")
+        equal(one("SELECT count(*) FROM sales.report", "ana", SECRET), 5)
+        cli.run("apply", wide)
+        equal(one("SELECT state FROM leibrix.datasets"), "READY")
+        equal(one("SELECT count(*) FROM sales.report", "ana", SECRET), 4)
+        cli.run("apply", FILES)
+
+    @checked
+    def _():
+        """datasets that reference each other are created, get their keys in place, and are dropped"""
+
+        def pair(keys):
+            sql = "CREATE DATASET {0} " + keys + " FROM lake.orders;"
+            return FILES | {"default/pair.sql": sql.format("a", "b") + sql.format("b", "a")}
+
+        cyclic = pair("(PRIMARY KEY (id), FOREIGN KEY (id) REFERENCES {1})")
+        for files in cyclic, pair(""), cyclic:
+            has(cli.run("apply", files), " 0 reloaded")
+            server.execute("REFRESH DATASET a, b")
+            equal(one("SELECT count(*) FROM pg_constraint WHERE contype = 'f'"), 2 * (files is cyclic))
+        cli.run("apply", cli.export(), "--prune")
+        cli.run("apply", FILES, "--prune")
+
+    @checked
+    def _():
         """drift is found; a grant made by hand is revoked, and an object is dropped only with --prune"""
         server.execute("CREATE POLICY wide ON sales.orders USING (true); GRANT SELECT ON sales.report TO PUBLIC")
         server.execute("CREATE SCHEMA marts; CREATE VIEW marts.built AS SELECT 1 AS n")
@@ -146,7 +177,9 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
     def _():
         """a tenant changes in one transaction: a failure leaves nothing, and the corrected files apply"""
         before = cli.export()
-        files = edited("default/b_orders.sql", "region = 'eu'", "true") | {"default/new.sql": "CREATE ROLE extra"}
+        more = """CREATE ROLE extra; CREATE INDEX by_id ON sales.orders (id);
+            CREATE ROLLUP ids ON sales.orders AS SELECT region, max(id) FROM sales.orders GROUP BY 1"""
+        files = edited("default/b_orders.sql", "region = 'eu'", "true") | {"default/new.sql": more}
         broken = files | {"default/z.sql": "CREATE VIEW z AS SELECT missing FROM sales.orders"}
         has(cli.run("apply", broken, status=1), "view public.z", "default/z.sql")
         same_files(cli.export(), before)
@@ -209,16 +242,24 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
         with server.connect("sue") as session:
             equal(refusal(session, "SELECT as_owner('ALTER USER root PASSWORD NULL')").sqlstate, "42501")
             equal(refusal(session, 'CREATE USER "admin@other"').sqlstate, "42710")
+            equal(refusal(session, 'CREATE USER "admin@later"').sqlstate, "42939")
+            session.execute('CREATE USER "root@later"; CREATE USER "admin@example.com"')
+            has(str(refusal(server, "CREATE TENANT later")), '"root@later" of tenant "acme"')
+            session.execute('DROP USER "root@later", "admin@example.com"')
         equal(one("SELECT pg_get_userbyid(proowner) FROM pg_proc WHERE proname = 'as_owner'", "sue"), "admin@acme")
 
     @checked
     def _():
-        """dropping a server administrator ends their sessions in other tenants"""
-        server.execute("CREATE USER leaver SUPERUSER PASSWORD 'p'")
-        session = server.connect("leaver@acme")
-        session.execute("SELECT 1")
+        """dropping or demoting a server administrator ends their sessions, in other tenants too"""
+        for change in "DROP USER leaver", "ALTER USER leaver NOSUPERUSER":
+            server.execute("CREATE USER leaver SUPERUSER PASSWORD 'p'")
+            sessions = server.connect("leaver"), server.connect("leaver@acme")
+            server.execute("ALTER USER leaver CREATEDB")
+            equal([failure(session.execute, "SELECT 1") for session in sessions], [None, None])
+            server.execute(change)
+            assert failure(sessions[0].execute, "TABLE members")
+            until(partial(failure, sessions[1].execute, "SELECT 1"))
         server.execute("DROP USER leaver")
-        until(lambda: failure(session.execute, "SELECT 1"))
 
     @checked
     def _():

@@ -105,6 +105,18 @@ with Server(program, folder, "--threads", "2") as server:
         server.execute("""ALTER TENANT "default" SET (on_limit = 'source')""")
         scan = "SELECT mode() WITHIN GROUP (ORDER BY h) FROM t"
         holds(scan, "the limit max_scan_rows", f"SELECT run('{scan}')", f"CREATE TEMP TABLE x AS {scan}")
+        server.execute("CREATE TABLE few AS SELECT i FROM range(400) r(i); GRANT SELECT ON few TO PUBLIC")
+        loop = "DO $$ BEGIN FOR n IN 1..{} LOOP PERFORM max(i) FROM few WHERE random() < 2; END LOOP; END $$"
+        caught = "BEGIN PERFORM max(i) FROM few WHERE random() < 2; EXCEPTION WHEN OTHERS THEN NULL; END;"
+        calls = "SELECT run('SELECT max(i) FROM few WHERE random() < 2') FROM range(3)"
+        holds(loop.format(3), "max_scan_rows", calls, f"DO $$ BEGIN {caught * 3} PERFORM 1 FROM few; END $$")
+        with server.connect("ann") as ann:
+            for sql in loop.format(2), loop.format(2), "SELECT sum(run('SELECT 1')) FROM few WHERE i < 20":
+                ann.execute(sql)
+            limit("statement_timeout = '5s'")
+            for own, shown in ("0", "5s"), ("'9s'", "5s"), ("'3s'", "3s"):
+                ann.execute(f"SET statement_timeout = {own}")
+                equal(one(ann, "SHOW statement_timeout"), shown)
         limit("statement_timeout = '100ms'")
         holds(ENDLESS, "statement timeout", f"SELECT run('{ENDLESS}')", "DO $$ BEGIN LOOP END LOOP; END $$")
 
@@ -132,6 +144,9 @@ with Server(program, folder, "--threads", "2") as server:
             equal(one(ann, "WITH w AS (UPDATE items SET n = 0 RETURNING id) SELECT count(*) FROM w"), 6)
             equal(len(ann.execute("UPDATE items SET n = 0 WHERE id < 5 RETURNING id").fetchall()), 5)
             equal(ann.execute("UPDATE items SET n = 0").rowcount, 6)
+            with ann.transaction(force_rollback=True):
+                for write in statements[4:7]:
+                    ann.execute(f"EXPLAIN ANALYZE {write}")
 
     @checked
     def _():
@@ -159,7 +174,12 @@ with Server(program, folder, "--threads", "2") as server:
     def _():
         """members share a role's concurrency, which a function's queries do not need again"""
         limit("concurrency = 1")
+        server.execute("""
+            CREATE TABLE watched (id int); GRANT ALL ON watched TO PUBLIC;
+            CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$;
+            CREATE TRIGGER pass BEFORE INSERT ON watched FOR EACH ROW EXECUTE FUNCTION pass()""")
         ann, bob = server.connect("ann"), server.connect("bob")
+        ann.execute("DO $$ BEGIN INSERT INTO watched SELECT count(*) FROM t WHERE random() < 2; END $$")
         equal(one(ann, "SELECT run('SELECT max(h) FROM t WHERE random() < 2')"), 1)
         with ThreadPoolExecutor(1) as pool:
             # A cross product may never end its first task, and so never report progress.
@@ -169,7 +189,8 @@ with Server(program, folder, "--threads", "2") as server:
                 started = "SELECT count(*) FROM leibrix.queries WHERE progress IS NOT NULL AND query = %s"
                 until(lambda: one(server, started, scan))
                 bob.execute("SET statement_timeout = '200ms'")
-                for sql in "SELECT max(h) FROM t WHERE random() < 2", "INSERT INTO notes SELECT max(h) FROM t":
+                waiting = "SELECT max(h) FROM t WHERE random() < 2", "INSERT INTO notes SELECT max(h) FROM t"
+                for sql in *waiting, "DO $$ BEGIN NULL; END $$", "INSERT INTO watched VALUES (1)":
                     equal(refusal(bob, sql).sqlstate, "57014")
                 equal(one(server.connect("other"), "SELECT count(*) FROM t WHERE random() < 2"), 200_000)
             finally:
@@ -214,6 +235,8 @@ with Server(program, folder, "--threads", "2") as server:
                 rows = other.execute(f"SELECT * FROM leibrix.{table}").fetchall()
                 assert not any("acme" in str(row) and "other" not in row for row in rows), table
             equal(one(other, "SELECT count(*) FROM pg_stat_activity WHERE usename = 'acme'"), 0)
+            named = "SELECT count(*), to_regrole('acme') FROM pg_roles WHERE rolname = 'acme'"
+            equal(other.execute(named).fetchone(), (0, None))
             for name in "checkpoint", "force_checkpoint":
                 equal(refusal(other, f"SELECT * FROM {name}()").sqlstate, "42501")
         equal(refusal(server, 'CREATE ROLE "boss@acme"').sqlstate, "42710")

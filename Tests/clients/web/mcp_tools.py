@@ -126,6 +126,20 @@ def check_tools(ana, admin, lake):
 
     @checked
     def _():
+        """the caller's limits hold for samples and results, and not for reading the catalog"""
+        # Each has queries of its own, since a cached result scans nothing.
+        for name, value, field in ("max_result_rows", 1, "id"), ("max_scan_rows", 3, "amount"):
+            admin.execute(f"ALTER ROLE ana SET ({name} = {value})")
+            found = ana.call("describe", relation="orders", sample_rows=10 + value)
+            assert len(found["columns"]) == 7 and name in found["notices"][0], found
+            equal(len(ana.call("list_relations")["relations"]), 2)
+            equal(ana.call("query_measures", relation="customers", measures=["count(*)"])["rows"], [[3]])
+            many = ana.error("query_measures", relation="orders", measures=[f"max({field})"], dimensions=["day"])
+            assert name in many["error"], many
+            admin.execute(f"ALTER ROLE ana SET ({name} = NULL)")
+
+    @checked
+    def _():
         """an error has the code and hint that /query gives, and bad arguments are explained"""
         error = ana.error("query", sql="SELECT contry FROM customers")
         assert error["sqlstate"] == "42703" and "country" in error["hint"] + error["error"], error

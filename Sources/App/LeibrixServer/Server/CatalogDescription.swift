@@ -170,14 +170,10 @@ final class CatalogDescription: SessionSignals {
             CatalogSnapshot.Relation(
                 schema: table.schema, name: table.name, kind: .view, columns: table.columns.map { .init($0.name, $0.type) })
         }
-        let isHome = tenant == TenantRecord.defaultName
-        let roles = principals.users(withOwnersIn: catalog, streams).filter { isHome || $0.tenant == tenant }.map {
-            user in
+        let roles = principals.users(withOwnersIn: catalog, streams).filter { $0.tenant == tenant }.map { user in
             var role = CatalogSnapshot.Role(
                 name: user.name, isSuperuser: user.isAdministrator, mayLogIn: user.mayLogIn, memberOf: user.memberOf)
-            role.id = user.id
-            // Every user of this tenant can read them.
-            if user.tenant == tenant { role.settings = user.settings }
+            (role.id, role.settings) = (user.id, user.settings)
             return role
         }
         let bound = BoundDefinitions(DatasetDirectory(engine?.datasets(tenant: tenant) ?? []), catalog)

@@ -173,6 +173,7 @@ package final class ServerParts: Sendable {
         // Not a weak reference to `sql`, which would put each of its retains on the runtime's slow path.
         _ = principals.follow { [weak self] writes, _ in
             for case .delete(.user(let name)) in writes { self?.sql.terminateSessions(of: name) }
+            for case .put(.user(let user)) in writes { self?.sql.terminateSessionsIfDemoted(user.name) }
         }
         publishGauges(onlyTenant: store == nil ? first : nil)
     }

@@ -63,8 +63,13 @@ final class ReadOnlySession<Session: DoorSession> {
 
     /// All rows of one of the server's own statements, as objects.
     func objects(_ sql: String, _ parameters: [String]) async throws(LeibrixError) -> [JSON] {
-        try await table(sql, parameters, rowsMax: .max, bytesMax: .max).objects
+        (session as? any ToolCallRecording)?.setResultLimit(isOn: false)
+        defer { (session as? any ToolCallRecording)?.setResultLimit(isOn: true) }
+        return try await table(sql, parameters, rowsMax: .max, bytesMax: .max).objects
     }
+
+    /// After a statement whose error the call survives.
+    func recover() async throws(LeibrixError) { try await session.endImplicitTransaction(failed: true).finished() }
 
     /// Puts the call into the audit log, and into the usage if no statement of it is there.
     func record(_ call: ToolCall, error: LeibrixError?) {

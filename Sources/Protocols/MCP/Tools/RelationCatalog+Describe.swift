@@ -23,10 +23,15 @@ extension RelationCatalog {
         if sampleRows > 0, !columns.items.isEmpty, relation.row["kind"] != "f" {
             let list: [String] = relation.columns.prefix(Self.sampleColumnsMax).map { sqlIdentifier($0.name) }
             if list.count < relation.columns.count { notices.append("The sample has the first \(list.count) columns.") }
-            sample = try await session.table(
-                "SELECT \(list.joined(separator: ", ")) FROM \(name.sql) LIMIT \(sampleRows)", rowsMax: sampleRows,
-                bytesMax: MCPLimits.resultBytesMax / 5
-            ).json
+            do throws(LeibrixError) {
+                sample = try await session.table(
+                    "SELECT \(list.joined(separator: ", ")) FROM \(name.sql) LIMIT \(sampleRows)", rowsMax: sampleRows,
+                    bytesMax: MCPLimits.resultBytesMax / 5
+                ).json
+            } catch  where error.code == .limitExceeded {
+                try await session.recover()
+                notices.append("There is no sample: \(error.message).")
+            }
         }
         var time: String? = model.json["time"]?.string ?? freshness["time_column"]?.string
         if let field = time, try await !resolver.has(field) { time = nil }

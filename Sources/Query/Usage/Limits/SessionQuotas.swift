@@ -18,13 +18,16 @@ package final class SessionQuotas: Sendable {
 
     package var resultRowsLimit: Int? { resultRowsMax == .max ? nil : resultRowsMax }
 
+    /// The shorter of a session's own statement_timeout and the limit. 0 is none.
+    package func timeoutMS(own: Int) -> Int { statementTimeoutMS.map { own > 0 ? min(own, $0) : $0 } ?? own }
+
     /// `roles` are sorted by name.
-    package init(tenant: TenantRecord?, roles: [UserRecord]) {
+    package init(tenant: TenantRecord?, roles: [UserRecord], limitsResults: Bool = true) {
         func least(_ own: Int64?, _ path: KeyPath<RoleLimits, Int64?>) -> Int64? {
             (roles.map { $0.limits[keyPath: path] } + [own]).compactMap(\.self).filter { $0 > 0 }.min()
         }
         statementTimeoutMS = least(tenant?.statementTimeoutMS, \.statementTimeoutMS).map(Int.init)
-        resultRowsMax = Int(least(tenant?.maxResultRows, \.maxResultRows) ?? .max)
+        resultRowsMax = limitsResults ? Int(least(tenant?.maxResultRows, \.maxResultRows) ?? .max) : .max
         scanRowsMax = least(tenant?.maxScanRows, \.maxScanRows)
         cpuTimeMSMax = tenant?.maxCPUTimeMS.flatMap { $0 > 0 ? Int($0) : nil }
         onLimit = tenant?.onLimit

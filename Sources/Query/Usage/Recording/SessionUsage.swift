@@ -26,9 +26,9 @@ package final class SessionUsage: @unchecked Sendable {
         /// By kind, for the current application.
         var meters = InlineArray<5, UsageMeter?>(repeating: nil)
 
-        init(_ roles: SessionRoles, version: UInt64) {
+        init(_ roles: SessionRoles, version: UInt64, limitsResults: Bool) {
             (self.roles, self.version) = (roles, version)
-            quotas = SessionQuotas(tenant: roles.tenant, roles: roles.limiting)
+            quotas = SessionQuotas(tenant: roles.tenant, roles: roles.limiting, limitsResults: limitsResults)
         }
     }
 
@@ -51,6 +51,10 @@ package final class SessionUsage: @unchecked Sendable {
     package var isFailureLogged: Bool = false
     /// The running query's places within the limits of concurrency, which the queries of its functions share.
     package var places: [ConcurrencyLimit] = []
+    /// False while the server itself reads the catalog for the client, which max_result_rows is not meant for.
+    package var limitsResults: Bool = true { didSet { known = nil } }
+    /// Of the client's statement.
+    package let scans = ScanTally()
 
     package init(_ log: UsageLog, _ principals: PrincipalDirectory, login: UserRecord, tokenRoles: [String]) {
         (self.log, self.principals, self.login, self.tokenRoles) = (log, principals, login, tokenRoles)
@@ -60,7 +64,8 @@ package final class SessionUsage: @unchecked Sendable {
     private var current: Known {
         let version: UInt64 = principals.version
         if let known, known.version == version { return known }
-        let made = Known(SessionRoles(principals, login: login, role: role, tokenRoles: tokenRoles), version: version)
+        let roles = SessionRoles(principals, login: login, role: role, tokenRoles: tokenRoles)
+        let made = Known(roles, version: version, limitsResults: limitsResults)
         known = made
         return made
     }
@@ -96,8 +101,17 @@ package final class SessionUsage: @unchecked Sendable {
         guard !isRunning else { return nil }
         expect(kind, application: application)
         (isRunning, isFailureLogged) = (true, false)
+        scans.reset()
         let earlier: UInt64 = exchange(&plannedNanos, with: 0)
         return Statement(meter: meter, beganNanos: Clock.system.monotonicNanos(), earlierNanos: earlier, kind: kind)
+    }
+
+    /// Before and after each statement of a function. The engine bounds one query, and this their sum.
+    package func requireScanRowsLeft() throws(LeibrixError) {
+        guard let limit = quotas.scanRowsMax, scans.rows > limit else { return }
+        throw LeibrixError(
+            .limitExceeded, "the statement and its functions read more than \(limit) rows, the limit max_scan_rows",
+            hint: "Read fewer rows, or ask an administrator to raise the limit.")
     }
 
     /// For a statement that has succeeded on the calling thread, without any wait.

@@ -78,6 +78,15 @@ extension AdministrationHandler {
         guard name.name != PrivilegeGrant.everybody else {
             throw LeibrixError(.invalidName, "role name \"public\" is reserved", hint: "Choose another name.", position: name.position, sqlState: "42939")
         }
+        // With a dot it is more likely an email address, and CREATE TENANT notices the rest.
+        if name.name.hasPrefix(UserRecord.adminName(in: "")), !name.name.contains("."),
+            context.users.user(name.name) == nil
+        {
+            throw LeibrixError(
+                .invalidName, "role name \"\(name.name)\" is reserved",
+                hint: "It is how admin logs in to a tenant. Choose another name.", position: name.position,
+                sqlState: "42939")
+        }
         var user = UserRecord(name: name.name, tenant: context.user.tenant)
         user.id = Base64.encode(Random.bytes(12))
         try attributes.checkLimits(of: user)
@@ -89,6 +98,20 @@ extension AdministrationHandler {
         }
         try await make(.create(user))
         return nil
+    }
+
+    /// A stored role NAME@TENANT would get the logins that the server administrator NAME means for the new tenant.
+    func requireFreeDelegateNames(in tenant: Identifier) throws(LeibrixError) {
+        let administrators: [String] = context.server.principals.users
+            .filter { $0.isAdministrator && $0.tenant == TenantRecord.defaultName }.map(\.name)
+        for name in [UserRecord.adminName] + administrators {
+            guard let role = context.users.user("\(name)@\(tenant.name)") else { continue }
+            throw LeibrixError(
+                .duplicateObject,
+                "role \"\(role.name)\" of tenant \"\(role.tenant)\" has the name with which \(name) would log in to "
+                    + "tenant \"\(tenant.name)\"",
+                hint: "Drop that role, or choose another name for the tenant.", position: tenant.position)
+        }
     }
 
     func alterUser(_ name: Identifier, _ attributes: UserAttributes) async throws(LeibrixError) {

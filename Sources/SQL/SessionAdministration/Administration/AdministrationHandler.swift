@@ -127,6 +127,7 @@ struct AdministrationHandler: StatementWork {
         switch statement {
         case .createTenant(let name, let ifNotExists, let options):
             if ifNotExists, principals.tenant(name.name) != nil { return exists("tenant", name) }
+            if principals.tenant(name.name) == nil { try requireFreeDelegateNames(in: name) }
             var tenant = try TenantRecord.make(name: name.name, options: options.map(\.spec))
             if !options.contains(where: { $0.spec.name == "auto_suspend" }) {
                 tenant.autoSuspendMS = keeper?.defaultAutoSuspendMS(for: tenant)

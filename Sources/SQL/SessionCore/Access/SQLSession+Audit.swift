@@ -44,6 +44,8 @@ extension SQLSession: ToolCallRecording {
         if error == nil, !ranStatement { usage.begin(.other, application: application).map(usage.endInPlace) }
     }
 
+    package func setResultLimit(isOn: Bool) { usage.limitsResults = isOn }
+
     /// A read-only transaction may still signal, notify and lock. An agent's call affects no other session.
     func refuseInToolCall(_ command: String) throws(LeibrixError) {
         guard door == SessionOpening.mcpProtocol else { return }

@@ -11,6 +11,13 @@ extension StatementContext {
         isCursor || isClientStatement ? session.usage.quotas.resultRowsLimit : nil
     }
 
+    /// Runs a statement whose rows do not reach the client.
+    package func enclosing<T>(_ body: () async throws(LeibrixError) -> T) async throws(LeibrixError) -> T {
+        session.staleReads.enclosingStatements += 1
+        defer { session.staleReads.enclosingStatements -= 1 }
+        return try await body()
+    }
+
     /// Applies max_result_rows to a statement that writes or locks. Call it while the statement can still be undone.
     package func limitResult<T>(of attempt: Attempt<T>, isCursor: Bool = false, rows: (T) -> Int)
         throws(LeibrixError) -> Attempt<T>

@@ -64,7 +64,7 @@ extension SQLSession {
     public var isTerminated: Bool { status.withLock { $0.isTerminated } }
 
     /// pg_terminate_backend: what runs is cancelled, and the client is told to go.
-    func terminate() {
+    package func terminate() {
         status.withLock { $0.isTerminated = true }
         cancelRunning()
         inbox.wakeUp()

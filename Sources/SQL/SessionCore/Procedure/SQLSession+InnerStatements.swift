@@ -43,6 +43,7 @@ extension SQLSession {
     private func allRows(of sql: String) async throws(LeibrixError) -> ProcedureAnswer {
         staleReads.enclosingStatements += 1
         defer { staleReads.enclosingStatements -= 1 }
+        try usage.requireScanRowsLeft()
         let statement = try await prepare(StatementText(sql: sql), parameterTypes: [])
         switch statement.outcome {
         case .copyIn, .copyOut:
@@ -71,6 +72,7 @@ extension SQLSession {
         let notices = execution.takeNotices()
         calls.withLock { $0.notices += notices }
         await execution.close().finished()
+        try usage.requireScanRowsLeft()
         return answer
     }
 }

@@ -24,6 +24,8 @@ extension SQLSession {
         let first: Step<SQLExecution>
         do throws(LeibrixError) {
             if let error = counted?.refusal { throw error }
+            // Its connection may read a statement before it learns that the session and its rights have ended.
+            if login.isAdministrator, isTerminated { throw StatementControl.Stop.cancelled.error }
             first = try attempt(statement, parameters)
         } catch  where error.isRightsChange {
             first = .goesOn { () async throws(LeibrixError) in throw .rightsChanged }
@@ -324,7 +326,7 @@ extension SQLSession {
     }
 
     func limitCPU(of control: StatementControl) {
-        control.charge(to: usage.meter)
+        control.charge(to: usage.meter, scans: usage.scans)
         if let limit = usage.quotas.cpuTimeMSMax { control.limitCPU(milliseconds: limit) }
     }
 
@@ -338,14 +340,10 @@ extension SQLSession {
     }
 
     /// The session's statement_timeout, or its tenant's or a role's if that is shorter.
-    var timeoutMS: Int {
-        let own = derived.statementTimeoutMS
-        guard let limit = usage.quotas.statementTimeoutMS else { return own }
-        return own > 0 ? min(own, limit) : limit
-    }
+    var timeoutMS: Int { usage.quotas.timeoutMS(own: derived.statementTimeoutMS) }
 
     /// Waits for a place within each limit of concurrency. The caller passes the result to `leave`.
-    func takePlaces(_ control: StatementControl, ofRolesOnly: Bool = false) async throws(LeibrixError)
+    package func takePlaces(_ control: StatementControl, ofRolesOnly: Bool = false) async throws(LeibrixError)
         -> [ConcurrencyLimit]
     {
         guard usage.quotas.limitsConcurrency, usage.places.isEmpty, control.lane != .reserve else { return [] }
@@ -356,7 +354,7 @@ extension SQLSession {
         return limits
     }
 
-    func leave(_ places: [ConcurrencyLimit]) {
+    package func leave(_ places: [ConcurrencyLimit]) {
         guard !places.isEmpty else { return }
         server.tenants.leave(exchange(&usage.places, with: []))
     }

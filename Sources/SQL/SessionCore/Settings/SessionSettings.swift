@@ -46,6 +46,11 @@ package struct SessionSettings: Sendable {
 
     /// The value of a known or made-up setting; nil if there is none of this name.
     package func value(_ name: String) -> String? {
+        guard name == "statement_timeout", let usage else { return ownValue(name) }
+        return String(usage.quotas.timeoutMS(own: integer(name)))
+    }
+
+    private func ownValue(_ name: String) -> String? {
         if name == "transaction_read_only", defaults.isFollower || isAlwaysReadOnly { return "on" }
         // Not for a refusal that passes: sessions keep what they derive from this.
         if defaults.fence?()?.code == .readOnlyTransaction, name.hasSuffix("transaction_read_only") { return "on" }
@@ -63,7 +68,7 @@ package struct SessionSettings: Sendable {
         role = (layers.local["role"] ?? layers.session["role"] ?? started["role"]).flatMap { $0 == "none" ? nil : $0 }
     }
 
-    func integer(_ name: String) -> Int { value(name).flatMap { Int($0) } ?? 0 }
+    func integer(_ name: String) -> Int { ownValue(name).flatMap { Int($0) } ?? 0 }
 
     /// What statements ask at every turn. Kept until a setting or the definitions of tables change.
     mutating func derive(
@@ -92,9 +97,9 @@ package struct SessionSettings: Sendable {
         var digest = ""
         if isOn("replica_reads"), timeouts.allSatisfy({ integer($0) == 0 }) {
             let names = Set(started.keys).union(layers.session.keys).union(layers.local.keys)
-            let changed = names.subtracting(Self.ofTransaction).filter { value($0) != defaults.values[$0] }.sorted()
+            let changed = names.subtracting(Self.ofTransaction).filter { ownValue($0) != defaults.values[$0] }.sorted()
             let users: JSON = [.string(user.name), .bool(user.isAdministrator), .bool(login.isAdministrator)]
-            let all = JSON.array([users] + changed.map { [.string($0), .optional(value($0))] })
+            let all = JSON.array([users] + changed.map { [.string($0), .optional(ownValue($0))] })
             digest = Base64.encode(Digest.sha256(Array(all.text().utf8)))
         }
         knownDigest = digest

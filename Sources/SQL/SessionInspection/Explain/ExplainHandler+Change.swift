@@ -58,7 +58,9 @@ extension ExplainHandler {
         var executionMS: Double?
         if options.analyze {
             let begun = context.server.clock.monotonicNanos()
-            let execution = try await context.run(point.map { StatementPlan.point($0) } ?? .change(plan), parameters)
+            let execution = try await context.enclosing { () async throws(LeibrixError) in
+                try await context.run(point.map { StatementPlan.point($0) } ?? .change(plan), parameters)
+            }
             var rows = 0
             while let batch = try await execution.next() { rows += batch.rowCount }
             executionMS = Double(context.server.clock.monotonicNanos() - begun) / 1_000_000

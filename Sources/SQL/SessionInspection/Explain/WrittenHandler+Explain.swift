@@ -22,7 +22,7 @@ extension WrittenHandler {
         var executionMS: Double?
         if options.analyze {
             let begun = context.server.clock.monotonicNanos()
-            let execution = try await write(statement)
+            let execution = try await context.enclosing { () async throws(LeibrixError) in try await write(statement) }
             executionMS = Double(context.server.clock.monotonicNanos() - begun) / 1_000_000
             root.details.append(.init("Rows", String(execution.commandTag(rows: 0).split(separator: " ").last ?? "0")))
         }

@@ -19,6 +19,8 @@ extension SQLSession {
             try await owningTransaction { () async throws(LeibrixError) in
                 try await asBlock { () async throws(LeibrixError) in
                     try await tracked { (control) async throws(LeibrixError) in
+                        let places = try await takePlaces(control)
+                        defer { leave(places) }
                         _ = try await ProcedureRun(session: self, text: try SQLText(statement.body), control: control).run(statement.block)
                     }
                 }

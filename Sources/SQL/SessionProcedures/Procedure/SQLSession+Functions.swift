@@ -107,6 +107,9 @@ extension SQLSession {
         let body: String = try context.boundDefinitions.body(of: function)
         let block = function.language == "plpgsql" ? try ProcedureBlock(body) : try ProcedureBlock(statements: body)
         let run = ProcedureRun(session: self, text: try SQLText(body), control: control, function: function)
+        // A query that calls it has the places already, and a write that fires a trigger has not.
+        let places = try await takePlaces(control, ofRolesOnly: true)
+        defer { leave(places) }
         try await asBlock { () async throws(LeibrixError) in
             for (name, values) in function.settings { try settings.set(name, values, .local) }
             try await prepare(run)

@@ -41,9 +41,6 @@ const RELATIONS = `
   FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
     AND c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'leibrix')`;
 const TITLE = "CASE n.nspname WHEN 'public' THEN '' ELSE n.nspname || '.' END || c.relname";
-/** In the default tenant, pg_roles has the roles of other tenants too, which can read nothing of this one. */
-const IS_OF_TENANT = `($1::text <> 'default'
-  OR r.rolname::text IN (SELECT name FROM leibrix.users WHERE tenant = $1::text))`;
 const READERS = `
   SELECT n.nspname AS schema, c.relname AS name, r.rolname AS role, c.relkind = 'v' AS is_view,
     c.relrowsecurity AND (c.relforcerowsecurity OR NOT pg_has_role(r.oid, c.relowner, 'USAGE')) AS is_restricted,
@@ -51,15 +48,15 @@ const READERS = `
       SELECT array_agg(a.attname::text ORDER BY a.attnum) FROM pg_catalog.pg_attribute a
       WHERE a.attrelid = c.oid AND a.attnum > 0 AND has_column_privilege(r.oid, c.oid, a.attnum, 'SELECT'))
     END AS columns
-  ${RELATIONS} AND $2::text IN ('', ${TITLE})
-  JOIN pg_catalog.pg_roles r ON NOT r.rolsuper AND $3::text IN ('', r.rolname::text) AND ${IS_OF_TENANT}
+  ${RELATIONS} AND $1::text IN ('', ${TITLE})
+  JOIN pg_catalog.pg_roles r ON NOT r.rolsuper AND $2::text IN ('', r.rolname::text)
   WHERE has_schema_privilege(r.oid, n.oid, 'USAGE') AND has_any_column_privilege(r.oid, c.oid, 'SELECT')
   ORDER BY 1, 2, 3 LIMIT ${READERS_MAX + 1}`;
 const ROLES = `
   SELECT r.rolname AS name, r.rolcanlogin AS can_login, r.rolsuper AS is_administrator,
     ARRAY(SELECT g.rolname::text FROM pg_catalog.pg_auth_members m JOIN pg_catalog.pg_roles g ON g.oid = m.roleid
           WHERE m.member = r.oid ORDER BY 1) AS groups
-  FROM pg_catalog.pg_roles r WHERE ${IS_OF_TENANT} ORDER BY 1`;
+  FROM pg_catalog.pg_roles r ORDER BY 1`;
 const POLICIES = `
   SELECT n.nspname AS schema, c.relname AS name, p.policyname AS policy, p.permissive = 'PERMISSIVE' AS is_permissive,
     p.roles, p.cmd AS command, p.qual AS condition, c.relrowsecurity AS is_enabled
@@ -68,8 +65,8 @@ const POLICIES = `
 /** `relation` is a title, and `role` a name. An empty one stands for all. */
 export async function loadAccess(tenant: string, relation: string, role: string) {
   const [readers, roles, limits, policies, titles] = await Promise.all([
-    select<Reader>(READERS, tenant, relation, role),
-    select<Role>(ROLES, tenant),
+    select<Reader>(READERS, relation, role),
+    select<Role>(ROLES),
     select<Partial<Role>>("SELECT * FROM leibrix.users WHERE tenant = $1", tenant),
     select<Policy>(POLICIES),
     select<{ title: string }>(`SELECT ${TITLE} AS title ${RELATIONS} ORDER BY 1`),
