@@ -135,8 +135,9 @@ extension DatasetSpec {
     fileprivate var constraintClauses: [(name: String, definition: String)] {
         constraints.map { key in
             // A preview does not know the columns of a key that is yet to be created.
-            let isOpen: Bool = !key.isPrimary && key.referencedColumns.isEmpty
-            return (sqlIdentifierIfNeeded(key.name), String(key.definition.dropLast(isOpen ? "()".count : 0)))
+            let unknown: String = "(\(key.columns.map { _ in sqlIdentifierIfNeeded("") }.joined(separator: ", ")))"
+            let excess: Int = key.referencedColumns.first == "" ? unknown.count : 0
+            return (sqlIdentifierIfNeeded(key.name), String(key.definition.dropLast(excess)))
         }
             + quality.checks.map { (sqlIdentifierIfNeeded($0.name), $0.definition) }
     }

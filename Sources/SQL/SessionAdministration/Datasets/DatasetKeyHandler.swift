@@ -107,7 +107,8 @@ struct DatasetKeyHandler: StatementWork {
                 (table, referenced) = try referencedKey(target, from: dataset, siblings.first(where: \.isPrimary))
             } catch  where isPreview {
                 let (schema, last) = try context.names.split(target.table)
-                (table, referenced) = ([schema ?? TableCatalog.publicSchema, last.name], target.columns.map(\.name))
+                table = [schema ?? TableCatalog.publicSchema, last.name]
+                referenced = target.columns.isEmpty ? columns.map { _ in "" } : target.columns.map(\.name)
             }
             return DatasetConstraint(
                 name: name, columns: columns.map(\.name), referencedTable: table, referencedColumns: referenced)
