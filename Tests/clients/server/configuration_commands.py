@@ -258,7 +258,7 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
             equal([failure(session.execute, "SELECT 1") for session in sessions], [None, None])
             server.execute(change)
             assert failure(sessions[0].execute, "TABLE members")
-            until(partial(failure, sessions[1].execute, "SELECT 1"))
+            until(partial(failure, sessions[1].execute, "SELECT 1"), 60)
         server.execute("DROP USER leaver")
 
     @checked

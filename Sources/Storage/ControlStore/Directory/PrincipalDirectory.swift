@@ -243,12 +243,14 @@ public final class PrincipalDirectory: Sendable {
     // MARK: Followers
 
     private func heard(_ writes: [ControlWrite], _ version: UInt64) {
-        state.withLock { state in
-            guard version > state.version else { return }
+        let isNew: Bool = state.withLock { state in
+            guard version > state.version else { return false }
             for write in writes { Self.apply(write, &state) }
             state.version = version
+            return true
         }
-        changeCount.wrappingAdd(1, ordering: .sequentiallyConsistent)
+        let count: UInt64 = changeCount.wrappingAdd(1, ordering: .sequentiallyConsistent).newValue
+        if isNew { for follower in followers.withLock({ Array($0.values) }) { follower(writes, count) } }
     }
 
     /// Until `unfollow` with the number it returns. `follower` runs while changes wait for it.
