@@ -171,10 +171,7 @@ package final class ServerParts: Sendable {
         try tenants.start()
         sql.setKeeper(tenants)
         // Not a weak reference to `sql`, which would put each of its retains on the runtime's slow path.
-        _ = principals.follow { [weak self] writes, _ in
-            for case .delete(.user(let name)) in writes { self?.sql.terminateSessions(of: name) }
-            for case .put(.user(let user)) in writes { self?.sql.terminateSessionsIfDemoted(user.name) }
-        }
+        _ = principals.follow { [weak self] writes, _ in self?.sql.terminateSessions(after: writes) }
         publishGauges(onlyTenant: store == nil ? first : nil)
     }
 
