@@ -75,7 +75,7 @@ struct ChangeGraph {
                 if !isNew { try Self.requireReachable(new, from: old) }
                 change.attach = new.attachments(after: old)
                 try change.postponeForeignKeys()
-                if new.kind.isStreaming, change.put.isEmpty {
+                if new.kind.isStreaming, !isNew {
                     // No transaction takes them, so they come before the changes that may show more.
                     change.drop = change.attach.filter { $0.hasPrefix("REVOKE ") }
                     change.attach.removeAll { $0.hasPrefix("REVOKE ") }
