@@ -11,13 +11,16 @@ func configuration(_ texts: String..., variables: [String: String] = [:]) throws
     return read
 }
 
-/// Every object whose text differs gets the cautious revision.
-func plan(from old: String, to new: String, prunes: Bool = true) throws -> TenantPlan {
+/// Every object whose text differs gets the cautious revision, but for one that is replaced in place.
+func plan(from old: String, to new: String, prunes: Bool = true, replacing name: String = "") throws -> TenantPlan {
     var options = PlanOptions()
     options.prunes = prunes
     let server = try configuration(old)
     let target = Target(files: try configuration(new), server: server, options)
-    let revisions = Dictionary(uniqueKeysWithValues: target.unsettled.map { ($0.key, Revision(replacing: $0.kind)) })
+    let revisions = Dictionary(
+        uniqueKeysWithValues: target.unsettled.map {
+            ($0.key, $0.key.name == name ? Revision.replacement : Revision(replacing: $0.kind))
+        })
     return try TenantPlan(tenant: "default", server: server, target: target, revisions: revisions)
 }
 

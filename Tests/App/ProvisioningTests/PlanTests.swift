@@ -59,6 +59,14 @@ import Testing
         }
     }
 
+    @Test func aViewThatChangesEarlyTakesNarrowerRightsAlong() throws {
+        let files =
+            shared.replacing("n < 3", with: "true").replacing("GRANT bi TO ana;", with: "")
+            + "CREATE MATERIALIZED VIEW m AS SELECT max(n) AS n FROM v; CREATE POLICY q ON m USING (true)"
+        let steps = try plan(from: shared, to: files, replacing: "v").outline
+        #expect(Set(steps.prefix { $0 != "COMMIT" }) == ["BEGIN", "CREATE OR REPLACE", "REVOKE bi FROM"])
+    }
+
     @Test func rightsThatCannotCommitWithAReloadAreRefused() {
         let files = shared.replacing("n < 1", with: "true").replacing("n < 2", with: "n IN (SELECT n FROM m)")
         #expect(throws: LeibrixError.self) {

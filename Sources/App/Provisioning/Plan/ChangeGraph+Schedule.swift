@@ -1,7 +1,8 @@
 // Puts the steps in order, and as many as possible into one transaction. The schedule is built from its end: a step
 // joins the last transaction unless a statement that no transaction takes has to follow it. So grants and policies
 // change together, and an earlier transaction has only what such a statement needs, which nobody can read yet.
-// A dataset's new version either loads before any right changes, or commits with the rights: see `tieReloads`.
+// A dataset's new version either loads before any right changes, or commits with the rights: see `placeReloads`.
+// If such a commit, or a changed view, has to come early, all that limits its readers comes with it.
 internal import Base
 package import Definitions
 internal import SQLSyntax
@@ -29,8 +30,7 @@ extension ChangeGraph {
         case rolesExist, objectsExist, rightsAreGone, versionsServe, streamsAreRestricted, tiedStepsAreDone
     }
 
-    /// The changes of the `tied` objects and of their policies get one transaction.
-    mutating func schedule(tying tied: Set<DefinitionKey>) throws(LeibrixError) -> [StepBatch] {
+    mutating func schedule(_ report: AccessReport) throws(LeibrixError) -> [StepBatch] {
         var nodes: [Node] = [
             .rolesExist, .objectsExist, .rightsAreGone, .versionsServe, .streamsAreRestricted, .tiedStepsAreDone,
         ]
@@ -54,7 +54,7 @@ extension ChangeGraph {
             edges.append((.step(dataset, change.new?.exceptions.isEmpty == false ? .attach : .put), .load(dataset)))
         }
         edges += orderAfterReloads(nodes, edges)
-        edges += try tie(tied, nodes, edges)
+        edges += try tie(tiedObjects(report, nodes, edges), nodes, edges)
         let numbers = Dictionary(uniqueKeysWithValues: zip(nodes, 0...))
         let steps: [Step?] = nodes.map(step)
         let layers: [Layering.Layer] = Layering.layers(
@@ -73,6 +73,25 @@ extension ChangeGraph {
         let needed: Set<Node> = Self.reached(from: reloads, edges.map { ($1, $0) })
         let others: [Node] = nodes.filter { !needed.contains($0) && step($0) != nil }
         return reloads.map { ($0, .versionsServe) } + others.map { (.versionsServe, $0) }
+    }
+
+    /// A redefinition that a step outside transactions needs may commit early. These objects' changes, and those of
+    /// their policies, must then commit with it, or somebody could see its new rows with their old rights.
+    private mutating func tiedObjects(_ report: AccessReport, _ nodes: [Node], _ edges: [(Node, Node)])
+        -> Set<DefinitionKey>
+    {
+        guard !report.narrowed.isEmpty else { return [] }
+        let outside: [Node] = nodes.filter { step($0) != nil && !isTransactional($0) }
+        var redefined: [DefinitionKey] = []
+        for case .step(let key, .put) in Self.reached(from: outside, edges.map { ($1, $0) })
+        where changes[key]?.revision.replaces == true && isTransactional(.step(key, .put)) {
+            redefined += key.family == .catalog ? server.keys.filter { before.of($0).contains(key) } : [key]
+        }
+        let readers: [Set<DefinitionKey>] = redefined.map(report.readers.of)
+            .filter { !$0.isDisjoint(with: report.narrowed) }
+        guard !readers.isEmpty else { return [] }
+        return report.readers.withInputs(Set(readers.joined()))
+            .union(server.keys.filter { $0.family == .role || $0.family == .schema })
     }
 
     /// Whatever no transaction takes, and has to follow one of the tied steps, follows them all.
@@ -95,8 +114,8 @@ extension ChangeGraph {
         if let late = members.first(where: tooLate.contains).flatMap(step) {
             throw LeibrixError(
                 .configuration,
-                "\(late.title) cannot change in the transaction of a reloaded dataset that its rights concern",
-                hint: "Apply the change of the rights by itself first, and then that of the dataset.")
+                "\(late.title) cannot change in one transaction with the other definitions that limit its readers",
+                hint: "A new mirror, stream or materialized view stands between them. Apply the files in two steps.")
         }
         return members.map { ($0, .tiedStepsAreDone) } + outside.map { (.tiedStepsAreDone, $0) }
     }

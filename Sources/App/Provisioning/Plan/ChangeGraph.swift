@@ -127,20 +127,15 @@ struct ChangeGraph {
             hint: "Remove private = false and the REVOKE, and grant it to its readers.")
     }
 
-    /// Decides which new versions of datasets commit with the rights, and returns the objects whose changes must then
-    /// be in the same transaction. Any other version loads first, beside the old one: its readers keep all that they
-    /// had, so meanwhile nobody sees more than afterwards.
-    mutating func tieReloads(to report: AccessReport) -> Set<DefinitionKey> {
-        var tied: Set<DefinitionKey> = []
+    /// Decides which new versions of datasets commit with the rights. Any other version loads first, beside the old
+    /// one: its readers keep all that they had, so meanwhile nobody sees more than afterwards.
+    mutating func placeReloads(by report: AccessReport) {
         for key in changes.keys.sorted() where changes[key]?.revision.action == .reload && !report.narrowed.isEmpty {
-            let readers: Set<DefinitionKey> = report.readers.of(key)
             // A catalog's change would be committed before the load, and may give its other datasets other rows.
             let changesCatalog: Bool = after.of(key).contains { $0.family == .catalog && changes[$0]?.old != nil }
-            guard changesCatalog || !readers.isDisjoint(with: report.narrowed) else { continue }
-            changes[key]?.interruptsServing = true
-            tied.formUnion(report.readers.withInputs(readers))
+            changes[key]?.interruptsServing =
+                changesCatalog || !report.readers.of(key).isDisjoint(with: report.narrowed)
         }
-        return tied.isEmpty ? [] : tied.union(server.keys.filter { $0.family == .role || $0.family == .schema })
     }
 
     /// The datasets that must have loaded before the object's statement can be bound. Only streams need that.

@@ -72,7 +72,8 @@ package struct TenantPlan: Sendable {
         guard !graph.changes.isEmpty else { return }
         let report = AccessReport(
             from: server.objects, to: target.objects, graph.changes.values.sorted { $0.key < $1.key })
-        batches = try graph.schedule(tying: graph.tieReloads(to: report))
+        graph.placeReloads(by: report)
+        batches = try graph.schedule(report)
         (changes, access) = (graph.changes.values.sorted { $0.key < $1.key }, report.changes)
     }
 }
