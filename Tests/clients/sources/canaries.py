@@ -113,26 +113,29 @@ class Source:
     def policy(self) -> str:
         return f"CREATE POLICY own ON {self.name}_guarded USING (owner = split_part(current_user, '_', 1))"
 
+    def remove(self) -> None:
+        drops = [f"VIEW IF EXISTS {self.name}_{view}" for view in ("nested", "mine", "correlated")]
+        drops += [f"FUNCTION IF EXISTS {self.name}_{function}" for function in ("definer", "procedural")]
+        site.run(self.admin, "; ".join(f"DROP {what}" for what in drops + self.drops()))
+
     def define(self) -> None:
         s, me = self.name, "split_part(session_user, '_', 1)"
-        drops = [f"VIEW IF EXISTS {s}_{view}" for view in ("nested", "mine", "correlated")]
-        drops += [f"FUNCTION IF EXISTS {s}_{function}" for function in ("definer", "procedural")]
-        site.run(self.admin, "; ".join(f"DROP {what}" for what in drops + self.drops()))
+        self.remove()
         self.migrations = 0
         for table in self.tables.values():
             table.reset()
         viewed, called = self.create()
         firms = f"firm IN (SELECT firm FROM {s}_members WHERE login = {me})"
+        units = f"EXISTS (SELECT * FROM {s}_members WHERE login = {me} AND area = unit)"
         function = "RETURNS TABLE (note text) SECURITY DEFINER"
         definitions = [
             f"CREATE VIEW {s}_mine AS SELECT id, note FROM {viewed} WHERE {firms}",
             f"CREATE VIEW {s}_nested AS SELECT * FROM {s}_mine",
-            f"CREATE VIEW {s}_correlated AS SELECT note FROM {viewed} "
-            f"WHERE EXISTS (SELECT * FROM {s}_members WHERE login = {me} AND area = unit)",
+            f"CREATE VIEW {s}_correlated AS SELECT note FROM {viewed} WHERE {units}",
             f"GRANT SELECT ON {s}_nested, {s}_correlated TO {self.reader}",
             f"CREATE FUNCTION {s}_definer() {function} LANGUAGE sql AS $$ SELECT note FROM {called} WHERE {firms} $$",
             f"CREATE FUNCTION {s}_procedural() {function} LANGUAGE plpgsql AS "
-            f"$$ BEGIN RETURN QUERY SELECT c.note FROM {called} c WHERE c.owner = {me} OR {firms}; END $$",
+            f"$$ BEGIN RETURN QUERY SELECT c.note FROM {called} c WHERE c.owner = {me} OR {firms} OR {units}; END $$",
         ]
         site.run(self.admin, "; ".join(self.guards() + definitions))
         for page in self.pages:
@@ -346,8 +349,15 @@ def changes() -> None:
     kinds = rare * (1 + count // 100) + [alteration, policy_swap] * (count // 8)
     kinds += [migration] * (count - len(kinds))
     chance.shuffle(kinds)
+    # One source at a time has datasets: each retry of a stale one, and each load after a restart, starts a loader.
+    turn = min(max(count // len(sources), 1), 10)
     for number, kind in enumerate(kinds):
-        current = sources[-1] if kind is suspension else sources[number % len(sources)]
+        source = sources[-1] if kind is suspension else sources[(number // turn + SEED) % len(sources)]
+        if source is not current:
+            if current:
+                current.remove()
+            current = source
+            source.define()
         print(f"{number}: {kind.__name__} of {current.name}: {kind(current)}", flush=True)
         readers.await_round()
         equal((readers.leaks[:3], readers.refusals[:3]), ([], []))
@@ -372,8 +382,6 @@ with postgres("wal_level=logical") as (pg, pg_options), mariadb("DO 1") as my_op
         Source("parquet", f"type = 'parquet', uri = 'file://{lake}'", Parquet, lake, admin=TENANT),
     ]
     current, is_swapping = None, False
-    for each in sources:
-        each.define()
     with Readers(site.ports, work, sized(0.02, 0.3)) as readers:
         check(f"no canary is read on the layout {LAYOUT}, with seed {SEED}", changes)
 
