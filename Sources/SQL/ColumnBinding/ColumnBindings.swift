@@ -70,7 +70,8 @@ package struct ColumnBindings: Sendable, Hashable {
         return all
     }
 
-    /// Only the relations in which a name that the text spells out has come, gone or moved.
+    /// Only the relations in which a name that the text spells out has come, gone or moved, or may have: a worker
+    /// without a copy does not hear of added columns.
     func whereNamesDiffer(in sql: String, _ lookup: Lookup) -> ColumnBindings {
         var changed = ColumnBindings()
         changed.entries = entries.filter { entry in
@@ -78,7 +79,7 @@ package struct ColumnBindings: Sendable, Hashable {
                 let uses = RelationUses(of: entry.relation, in: sql, isInPath: entry.isInPath)
             else { return false }
             let named: [BoundColumn] = entry.columns.filter { uses.mayName($0.name) }
-            return named.contains { now.current($0, boundTo: entry.relationID)?.name != $0.name }
+            return now.columns.isEmpty || named.contains { now.current($0, boundTo: entry.relationID)?.name != $0.name }
                 || now.columns.count { uses.mayName($0.name) } > named.count
         }
         return changed

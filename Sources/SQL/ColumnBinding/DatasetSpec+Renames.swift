@@ -66,7 +66,8 @@ extension SourceColumns {
 extension DatasetRecord {
     /// `SourceColumns.renames` of the columns that statements read here.
     package var renames: [String: String] {
-        var known = SourceColumns(knownColumns, origins: origins)
+        var known = SourceColumns(
+            columns.isEmpty ? spec.checkedColumns?.columns ?? knownColumns : columns, origins: origins)
         known.origins.lineage = lineage
         return known.renames
     }

@@ -1,5 +1,5 @@
 internal import Base
-internal import Catalog
+public import Catalog
 internal import ExploreSQL
 public import Visitors
 
@@ -19,9 +19,13 @@ extension Publication {
             _ = try readableColumns(current)
             if options.admitsVisitors { try requireRole(for: current) }
         } catch { return error.detail ?? error.message }
-        if let role = options.role, inspector.role(named: role) == nil { return "its role \(role) does not exist" }
-        return nil
+        guard let role = options.role else { return nil }
+        guard let record = inspector.role(named: role) else { return "its role \(role) does not exist" }
+        return wasPublished(for: record) ? nil : "its role \(role) was dropped, and another has the name"
     }
+
+    /// False for a later role of the same name, whose policies nobody has chosen for the page.
+    public func wasPublished(for role: UserRecord) -> Bool { role.name == options.role && role.id == roleID }
 
     /// A visitor has no user whose row policies could apply.
     func requireRole(for current: [RelationFacts?]) throws(LeibrixError) {

@@ -7,13 +7,14 @@
 //    "kept_measures": […]}
 //
 // Format 1 ends with "relations". It lists only their open columns, which are the same for all joins of a relation.
+// Format 3 adds "role_id", and is written only for a role that has one.
 // A release that adds a restriction must raise `format`, so that an earlier one refuses the page.
 public import Base
 internal import ExploreSQL
 internal import Visitors
 
 extension Publication {
-    private static let format: Int64 = 2
+    private static let format: Int64 = 3
 
     public var json: JSON {
         let locks = locks.map { lock -> JSON in
@@ -27,10 +28,10 @@ extension Publication {
             ]
         }
         return [
-            "format": .integer(Self.format), "content": .string(page.content),
+            "format": .integer(roleID == nil ? 2 : Self.format), "content": .string(page.content),
             "unfiltered": .bool(options.isUnfiltered), "role": .optional(options.role), "locks": .array(locks),
             "relations": .array(relations), "open": stored(open), "open_though_hidden": stored(openThoughHidden ?? []),
-            "confines_joins": .bool(confinesJoins), "kept_measures": .array(keptMeasures),
+            "confines_joins": .bool(confinesJoins), "kept_measures": .array(keptMeasures), "role_id": .optional(roleID),
         ]
     }
 
@@ -67,7 +68,7 @@ extension Publication {
             throw Self.unreadable
         }
         (open, openThoughHidden) = (try Self.paths(json["open"]), try Self.paths(json["open_though_hidden"]))
-        (confinesJoins, keptMeasures) = (confines, measures)
+        (confinesJoins, keptMeasures, roleID) = (confines, measures, json["role_id"]?.string)
     }
 
     private static func paths(_ json: JSON?) throws(LeibrixError) -> Set<ColumnPath> {

@@ -65,6 +65,8 @@ public struct Publication: Sendable {
     var confinesJoins: Bool = false
     /// Earlier definitions of the measures that the model has since changed to need a column that is not open.
     var keptMeasures: [JSON] = []
+    /// `UserRecord.id` of the role in its options.
+    var roleID: String?
 
     /// Every recorded column of the page's relation and of each join, in order.
     var paths: [ColumnPath] { page.paths { name in relations.first { $0.name == name }?.columns.map(\.name) ?? [] } }
@@ -114,6 +116,7 @@ extension Publication {
             locks.append(Lock(field: field, join: path.join, column: found))
         }
         self.init(page: page, options: options, relations: relations, locks: locks)
+        roleID = options.role.flatMap { inspector.role(named: $0)?.id }
         let models: PageModels = PageModels(model, related: relatedModels)
         open = try chosenColumns(choice, models).union(page.keys)
         openThoughHidden = open

@@ -15,6 +15,17 @@ private func applied(_ sql: String, from old: RelationColumns, to new: RelationC
 }
 
 @Suite struct ColumnBindingTests {
+    @Test func aProceduralBodyIsLeftAloneWhileItsNamesHold() {
+        let body = "BEGIN SELECT * INTO r FROM members WHERE area = unit; INSERT INTO log (note) VALUES (1); END"
+        let bindings = ColumnBindings(body, to: [relation(["login", "area", "note"])]) { _ in true }
+        func isKept(_ names: [String], _ changes: [(old: String, new: String?)] = []) -> Bool {
+            bindings.whereNamesDiffer(in: body) { _ in relation(names, ColumnLineage().following(changes)) }.isEmpty
+        }
+        #expect(isKept(["login", "area", "note", "level"]) && isKept(["login", "area"], [("note", nil)]))
+        #expect(!isKept(["login", "area", "note", "unit"]) && !isKept(["login", "zone", "note"], [("area", "zone")]))
+        #expect(!isKept([]))
+    }
+
     @Test func aNameThatReturnsHasANewID() {
         let dropped = ColumnLineage().following([("note", nil), ("pin", "pin")])
         let renamed = dropped.following([("pin", "note")])

@@ -175,7 +175,7 @@ struct Shop: RelationInspector {
 
     @Test func aRecordOfALaterReleaseOpensNothing() throws {
         let members = try #require(try publish().json.members)
-        let later = JSON.object(members.map { $0.name == "format" ? JSON.Member("format", 3) : $0 })
+        let later = JSON.object(members.map { $0.name == "format" ? JSON.Member("format", 4) : $0 })
         #expect(throws: LeibrixError.self) { try Publication(json: later) }
     }
 }

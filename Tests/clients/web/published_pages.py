@@ -296,8 +296,10 @@ with Server(program, folder, *FLAGS_WITHOUT_ISSUER) as server:
             [visitor(server, "Bills", {"note": note}, customer=1).rows(NOTES) for note in (["of-1", "of-2"], "of-2")],
             [[["of-1"]], []],
         )
+        for sql in "DROP ROLE guests", "CREATE ROLE guests":
+            run(admin, sql)
+            assert "role does not exist" in refusal(visitor(server, "Bills", {"note": "of-1"}, customer=1), NOTES)
         run(admin, "DROP ROLE guests")
-        refusal(visitor(server, "Bills", {"note": "of-1"}, customer=1), NOTES)
         publish(admin, "Shop", locked=["order.customer"])
         run(admin, "CREATE POLICY every ON items USING (true)")
         assert "no role" in refusal(visitor(server, "Shop", {"order.customer": 7}), f"SELECT 1 FROM {LINES}")

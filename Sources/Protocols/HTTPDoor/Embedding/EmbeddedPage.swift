@@ -50,7 +50,9 @@ struct EmbeddedPage {
             throw Self.refusal("there is no published page \"\(name.prefix(200))\"")
         }
         if visitor != nil, let role = page.publication.options.role {
-            guard let record = try? workspace.user(role), record.tenant == reader.tenant else {
+            guard let record = try? workspace.user(role), record.tenant == reader.tenant,
+                page.publication.wasPublished(for: record)
+            else {
                 throw Self.refusal("the page's role does not exist")
             }
             (reader, token.roles) = (record, [role])

@@ -70,7 +70,7 @@ extension SQLSession {
     /// A body in PL/pgSQL may have met columns that it was not translated for. A procedure may have committed.
     private func requireSameBody(_ body: String, of function: FunctionDefinition) throws(LeibrixError) {
         guard function.language == "plpgsql", !nesting.ownsTransaction,
-            try context.boundDefinitions.body(of: function) != body
+            ![body, function.body].contains(try context.boundDefinitions.body(of: function))
         else { return }
         throw LeibrixError(
             .serializationFailure, "a dataset of function \"\(function.name)\" got other columns while it ran",
