@@ -80,6 +80,14 @@ import Testing
                 == ["ana", "bi"].map { "\($0) differs policy p on public.d changes, through view public.v" })
     }
 
+    @Test(arguments: [("a", "b"), ("b", "a")]) func aRollupMovesAfterItsOldDatasetHasGone(old: String, new: String)
+        throws
+    {
+        let files = "CREATE DATASET @ FROM c.t; CREATE ROLLUP r ON @ AS SELECT count(*) FROM @"
+        let made = try plan(from: base + files.replacing("@", with: old), to: base + files.replacing("@", with: new))
+        #expect(made.outline.suffix(2) == ["CREATE ROLLUP r", "COMMIT"])
+    }
+
     @Test func foreignKeysFollowTheirDatasets() throws {
         let files = """
             CREATE DATASET a (n, CONSTRAINT k FOREIGN KEY (n) REFERENCES b (n), PRIMARY KEY (n)) FROM c.t;

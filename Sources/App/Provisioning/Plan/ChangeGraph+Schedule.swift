@@ -162,6 +162,7 @@ extension ChangeGraph {
         }
         // A part goes with its relation.
         let remover: DefinitionKey = change.old?.parent.flatMap { changes[$0]?.removes == true ? $0 : nil } ?? key
+        if remover != key { edges.append((.step(remover, .drop), put)) }
         for used in before.of(key) where used != remover {
             // A stream that goes must not get a new version's rows.
             if changes[used]?.revision.action == .reload, change.removes, change.old?.kind.isStreaming == true {
