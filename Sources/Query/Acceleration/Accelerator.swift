@@ -8,13 +8,21 @@ package import Scheduling
 internal import Synchronization
 
 public final class Accelerator: Sendable {
+    private struct Told {
+        var roster = DatasetRoster([])
+        var spareBytes: Int?
+        var updatedAt: Double = -.infinity
+        /// The tables and stored relations of the last pass.
+        var others: Set<String> = []
+    }
+
     /// Whether rollups are chosen automatically.
     let learns: Bool
     let datasets = Lock<[String: RollupMaintenance]>([:])
     let tables: Lock<[String: FollowedTable]> = Lock([:])
     private let owners: Lock<[WeakStoredRelations]> = Lock([])
     /// What `update` was last told. Its lock orders the changes of `datasets`.
-    private let told: Lock<(datasets: [DatasetStatus], spareBytes: Int?)> = Lock(([], nil))
+    private let told: Lock<Told> = Lock(Told())
     /// Of the same, for those who cannot wait for an update to end.
     private let room: Lock<(usedBytes: Int, spareBytes: Int?)> = Lock((0, nil))
     private let directory: String
@@ -27,6 +35,8 @@ public final class Accelerator: Sendable {
     private let stopped = Atomic(false)
     private let quarantines = Atomic<UInt64>(0)
     private let plantedFault = Lock<PlantedFault?>(nil)
+    /// The ids that statements or maintenance have asked for in the last two periods of `reviewSeconds`.
+    private let used: Lock<(now: Set<String>, before: Set<String>, since: Double)> = Lock(([], [], 0))
 
     package init(directory: String, learns: Bool = true, clock: Clock = .system) {
         (self.directory, self.learns, self.clock) = (directory, learns, clock)
@@ -46,7 +56,10 @@ public final class Accelerator: Sendable {
     package var generation: UInt64 { quarantines.load(ordering: .acquiring) }
     func distrustResults() { quarantines.add(1, ordering: .releasing) }
 
-    func dataset(_ id: String) -> AcceleratedDataset? { datasets.withLock { $0[id]?.dataset } }
+    func dataset(_ id: String) -> AcceleratedDataset? {
+        used.withLock { _ = $0.now.insert(id) }
+        return datasets.withLock { $0[id]?.dataset }
+    }
 
     /// With a tenant, its tables get automatic indexes for lookups too.
     package func makeAdmission(
@@ -105,7 +118,7 @@ public final class Accelerator: Sendable {
     package func add(_ owner: any StoredRelations) { owners.withLock { $0.append(WeakStoredRelations(owner: owner)) } }
 
     /// Repeats the last `update`, after a change of tables or stored relations.
-    package func refresh() { told.withLock { apply($0.datasets, spareBytes: $0.spareBytes) } }
+    package func refresh() { told.withLock { apply(&$0, to: nil) } }
 
     /// Who would provide each epoch now. Changes nothing.
     package func plan(_ aggregate: EpochAggregate) -> AggregatePlan {
@@ -150,14 +163,28 @@ public final class Accelerator: Sendable {
         for _ in 0..<runs { dataset.noteDemand(plan) }
     }
 
-    /// Tells all datasets that there are, after each change and several times a second. `spareBytes` is the memory that
+    /// Tells all datasets that there are, after each change. `spareBytes` is the memory that
     /// no epoch needs, which datasets and tables share by their sizes; nil if there is no limit.
     package func update(_ statuses: [DatasetStatus], spareBytes: Int? = nil) {
-        let usedBytes: Int = statuses.reduce(0) { $0 + $1.bytes }
-        room.withLock { $0 = (usedBytes, spareBytes) }
+        let (roster, now): (DatasetRoster, Double) = (DatasetRoster(statuses), now)
+        room.withLock { $0 = (roster.usedBytes, spareBytes) }
+        used.withLock { if now - $0.since >= AccelerationLimits.reviewSeconds { $0 = ([], $0.now, now) } }
         told.withLock { told in
-            told = (statuses, spareBytes)
-            apply(statuses, spareBytes: spareBytes)
+            (told.roster, told.spareBytes, told.updatedAt) = (roster, spareBytes, now)
+            apply(&told, to: nil)
+        }
+    }
+
+    /// Several times a second while no dataset changes: looks only at those that are in use. Returns false instead if
+    /// an `update` is due, as it is once in `reviewSeconds`.
+    package func revisit(spareBytes: Int?) -> Bool {
+        let ids: Set<String> = used.withLock { $0.now.union($0.before) }
+        return told.withLock { told in
+            guard told.spareBytes == spareBytes, now - told.updatedAt < AccelerationLimits.reviewSeconds else {
+                return false
+            }
+            apply(&told, to: ids)
+            return true
         }
     }
 
@@ -179,38 +206,40 @@ public final class Accelerator: Sendable {
         return withExtendedLifetime(before) { refreshed.values.compactMap { $0?.status } }
     }
 
-    private func apply(_ given: [DatasetStatus], spareBytes: Int?) {
-        let (now, before) = (now, datasets.withLock { $0 })
-        var (statuses, spareBytes) = (given + refreshTables(at: now), spareBytes)
+    /// To all tables and stored relations, and to the datasets with these ids, or with nil to all.
+    private func apply(_ told: inout Told, to ids: Set<String>?) {
+        let (now, roster): (Double, DatasetRoster) = (now, told.roster)
+        var (others, spareBytes): ([DatasetStatus], Int?) = (refreshTables(at: now), told.spareBytes)
         let living = owners.withLock { owners in
             owners.removeAll { $0.owner == nil }
             return owners
         }
         for owner in living.compactMap(\.owner) {
-            let stored = owner.statuses(beside: given, spareBytes: spareBytes)
-            statuses += stored
+            let stored = owner.statuses(beside: roster, spareBytes: spareBytes)
+            others += stored
             spareBytes = spareBytes.map { spare in max(0, stored.reduce(spare) { $0 - $1.bytes }) }
         }
-        let allBytes = statuses.reduce(1.0) { $0 + Double($1.bytes) }
-        for index in statuses.indices {
-            guard let spareBytes else { break }
-            statuses[index].spareBytes = Int(Double(spareBytes) * Double(statuses[index].bytes) / allBytes)
-        }
-        var current: [String: RollupMaintenance] = [:]
+        let allBytes = others.reduce(1.0 + Double(roster.usedBytes)) { $0 + Double($1.bytes) }
         var due: [String: [String]] = [:]
-        for status in statuses {
-            let own =
-                before[status.id]
+        var added: [String: RollupMaintenance] = [:]
+        for var status in (ids?.compactMap { roster.statuses[$0] } ?? Array(roster.statuses.values)) + others {
+            if let spareBytes { status.spareBytes = Int(Double(spareBytes) * Double(status.bytes) / allBytes) }
+            let known: RollupMaintenance? = datasets.withLock { [id = status.id] in $0[id] }
+            let own: RollupMaintenance =
+                known
                 ?? RollupMaintenance(
                     AcceleratedDataset(status, scheduler.account(of: status.tenant), now: now),
                     directory: folder(status))
-            current[status.id] = own
+            if known == nil { added[status.id] = own }
             if own.dataset.update(status, now: now) { due[status.tenant, default: []].append(status.id) }
         }
-        datasets.withLock { [current] in $0 = current }
-        for (id, dropped) in before where current[id] == nil {
-            deleteFiles { try? Files.removeTree(dropped.files.directory) }
+        let earlier: Set<String> = exchange(&told.others, with: Set(others.map(\.id)))
+        let dropped: [RollupMaintenance] = datasets.withLock { [added, current = told.others] all in
+            all.merge(added) { $1 }
+            return (ids == nil ? Set(all.keys) : earlier).filter { roster.statuses[$0] == nil && !current.contains($0) }
+                .compactMap { all.removeValue(forKey: $0) }
         }
+        for own in dropped { deleteFiles { try? Files.removeTree(own.files.directory) } }
         for (tenant, ids) in due where scheduled.withLock({ $0.insert(tenant).inserted }) {
             scheduler.submit(JobTicket(.rollups, owner: self, tenant: tenant)) { [self] job in
                 scheduled.withLock { _ = $0.remove(tenant) }

@@ -3,7 +3,7 @@
 package protocol StoredRelations: AnyObject, Sendable {
     /// Called with each update of the accelerator, under a lock of its own. Drops what is outdated or does not fit, and
     /// returns the rest. `spareBytes` is nil where there is no limit.
-    func statuses(beside datasets: [DatasetStatus], spareBytes: Int?) -> [DatasetStatus]
+    func statuses(beside datasets: DatasetRoster, spareBytes: Int?) -> [DatasetStatus]
 }
 
 struct WeakStoredRelations: Sendable {

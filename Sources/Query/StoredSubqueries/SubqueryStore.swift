@@ -156,7 +156,7 @@ package final class SubqueryStore: StoredRelations {
         }
     }
 
-    package func statuses(beside datasets: [DatasetStatus], spareBytes: Int?) -> [DatasetStatus] {
+    package func statuses(beside datasets: DatasetRoster, spareBytes: Int?) -> [DatasetStatus] {
         let nanos = Clock.system.monotonicNanos()
         let now = Double(nanos) / 1e9
         // Outside the lock, which statements take: a table's version waits for its writers.
@@ -170,9 +170,9 @@ package final class SubqueryStore: StoredRelations {
             for (key, snapshot, inputs) in checks where state.held[key]?.rows.snapshot === snapshot {
                 if !state.advisor.checked(key, inputs, at: now) { useless.append(key) }
             }
-            state.datasetBytes = Dictionary(datasets.map { ($0.id, $0.bytes) }) { first, _ in first }
+            state.datasetBytes = datasets.bytesByID
             let tenant = state.advisor.records.first?.value.statement.tenant
-            state.tenantBytes = datasets.reduce(0) { $0 + ($1.tenant == tenant ? $1.bytes : 0) }
+            state.tenantBytes = tenant.flatMap { datasets.bytesByTenant[$0] } ?? 0
             state.spareBytes = spareBytes.map { Int(Double($0) * StoredLimits.spareShare) } ?? .max
             state.advisor.forgetStatements(beyond: StoredLimits.keptStatementBytesMax, size: \.keptBytes)
             return useless + state.advisor.evict(toBytes: state.bytesMax, at: now)

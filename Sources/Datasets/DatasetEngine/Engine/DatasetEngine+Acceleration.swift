@@ -66,7 +66,7 @@ extension DatasetEngine {
 }
 
 extension EngineState {
-    fileprivate var spareBytes: Int? { budgetBytes.map { Int(max($0 - residentBytes, 0)) } }
+    var spareBytes: Int? { budgetBytes.map { Int(max($0 - residentBytes, 0)) } }
 
     fileprivate var statuses: [DatasetStatus] {
         datasets.values.map { dataset in

@@ -1,5 +1,6 @@
 // When a dataset is refreshed: by the clock, by REFRESH, at its creation. The poll runs on one pool, the load on another,
 // so that a long load does not keep other sources from being asked.
+internal import Acceleration
 package import Base
 package import Catalog
 internal import DuckDBKit
@@ -12,12 +13,21 @@ extension DatasetEngine {
     func tick() {
         verifyAfterDamage()
         if state.withLock({ $0.verifyDueMS ?? .max <= steadyMS && $0.verifyDueMS.take() != nil }) { startVerifying() }
-        updateAccelerator()
-        releaseEarlierShards()
+        let (hasChanged, summary, spareBytes) = state.withLock { state in
+            let hasChanged: Bool = state.keptSummary == nil
+            if hasChanged { staleness.renew(state) }
+            return (hasChanged, state.keepSummary(), state.spareBytes)
+        }
+        if hasChanged || !accelerator.revisit(spareBytes: spareBytes) { updateAccelerator() }
+        if summary.hasEarlierShards { releaseEarlierShards() }
         renewBudget(onlyIfDue: true)
-        rebalance()
-        state.withLock { staleness.renew($0) }
-        let now = steadyMS
+        let now: Int64 = steadyMS
+        if summary.rebalancesMS.contains(where: { $0 <= now }) { rebalance() }
+        if summary.nextOwnPollMS ?? .max <= now { startDuePolls(now) }
+        loader.tidy()
+    }
+
+    private func startDuePolls(_ now: Int64) {
         let (due, near) = state.withLock { state -> ([DatasetSpec], [DatasetSpec]) in
             let due = state.isStopping ? [] : state.datasets.values.filter { !$0.lane.isRunning && $0.schedule.isDue(now) && !$0.spec.isSharded }.map(\.spec)
             guard !due.isEmpty else { return ([], []) }
@@ -41,7 +51,6 @@ extension DatasetEngine {
         for spec in due where alone.contains(spec.key) {
             request(spec.key, isForced: false, isPeriodic: spec.refreshMS != nil, waiter: nil)
         }
-        loader.tidy()
     }
 
     /// When the next tick is needed, even if the process stays idle.
@@ -51,9 +60,8 @@ extension DatasetEngine {
         let deadlines: [Int64?] = state.withLock { state in
             // The accelerator gives way to a load while it writes.
             if state.pendingLoads > 0 { return [now] }
-            let resting = state.datasets.values.filter { !$0.lane.isRunning }
-            let rebalances: [Int64] = resting.filter { $0.isPartial && $0.rebalanceDueMS > now }.map(\.rebalanceDueMS)
-            return resting.map(\.schedule.nextPollMS) + [rebalances.min(), state.verifyDueMS]
+            let summary: DatasetSummary = state.keptSummary ?? DatasetSummary(state.datasets.values)
+            return [summary.nextPollMS, summary.rebalancesMS.filter { $0 > now }.min(), state.verifyDueMS]
         }
         return (deadlines + [loader.nextTidyMS]).compactMap(\.self).min().map {
             max(Int($0 - now), DatasetLimits.tickMS)

@@ -15,7 +15,7 @@ struct EngineState: Sendable {
     }
 
     var catalogs: [TenantName: CatalogSpec] = [:]
-    var datasets: [TenantName: DatasetState] = [:]
+    var datasets: [TenantName: DatasetState] = [:] { didSet { keptSummary = nil } }
     /// Out of every set, kept until nobody pins them. Versions are unique over all datasets.
     var retiring: [EpochVersion: ResidentEpoch] = [:]
     var loads: [LoadRecord] = []
@@ -38,6 +38,8 @@ struct EngineState: Sendable {
     var resumeDeadlineMS: Int64 = 0
     /// The incoming versions for which a statement of this process waits.
     var awaitedVersions: Set<TenantName> = []
+    /// nil if a dataset has changed since the last tick.
+    private(set) var keptSummary: DatasetSummary?
 
     mutating func add(_ record: DatasetRecord, nowMS: Int64) {
         lastGeneration += 1
@@ -69,11 +71,19 @@ struct EngineState: Sendable {
         for key in datasets.compactMap({ $1.keepsTotals ? nil : $0 }) { datasets[key]?.keepTotals() }
     }
 
+    mutating func keepSummary() -> DatasetSummary {
+        if let keptSummary { return keptSummary }
+        keepTotals()
+        let summary = DatasetSummary(datasets.values)
+        keptSummary = summary
+        return summary
+    }
+
     var countedRetiring: [ResidentEpoch] { retiring.compactMap { overdraft.versions.contains($0) ? nil : $1 } }
 
     /// Bytes of all mapped segments, and of those being written, without the overdraft.
     var residentBytes: Int64 {
-        let mapped = datasets.values.reduce(Int64(0)) { $0 + $1.residentBytes }
+        let mapped: Int64 = keptSummary?.residentBytes ?? datasets.values.reduce(Int64(0)) { $0 + $1.residentBytes }
         return countedRetiring.reduce(mapped + loadingBytes) { $0 + $1.bytes }
     }
 
