@@ -26,6 +26,9 @@ package final class ArchiveStatus: Sendable {
         /// Found missing or damaged in the archive by this process.
         package var damagedObjects = 0
         package var lastCommitMicros: Int64?
+        /// The database takes no writes until its head is open.
+        var pausesWrites: Bool = false
+        var hasLoggedPause: Bool = false
     }
 
     /// nil for users and definitions.
@@ -93,6 +96,13 @@ package final class ArchiveStatuses: Sendable {
     package init() {}
 
     package var all: [ArchiveStatus] { statuses.withLock { Array($0.values) } }
+
+    /// Whether the first database of the default tenant waits for its head.
+    package var pausesDefaultWrites: Bool {
+        statuses.withLock { statuses in
+            statuses.first { $0.key?.tenant == TenantRecord.defaultName && $0.key?.database == nil }?.value
+        }?.figures.pausesWrites == true
+    }
 
     package subscript(_ name: DatabaseName?) -> ArchiveStatus? { statuses.withLock { $0[name] } }
 

@@ -228,9 +228,13 @@ def closed_head():
     for sql in "INSERT INTO t VALUES (2)", "INSERT INTO s VALUES (2)", "CREATE SOURCE u (n int)", "CREATE USER late":
         assert "until it has reached its log archive" in str(refusal(server, sql))
     equal(one(server, "TABLE t"), 1)
-    os.rename(f"{folder}/away", f"{folder}/archive")
-    until(lambda: not failure(server.execute, "INSERT INTO t VALUES (2)"))
-    equal(heads("default"), [False])
+    (status, reasons), log = get(server.http_port, "/ready"), pathlib.Path(server.folder, "log")
+    assert status == 503 and "writes wait" in reasons and "archive.writes_paused" in log.read_text(), reasons
+    # A write that begins before the archive is back waits for it.
+    threading.Timer(0.2, os.rename, (f"{folder}/away", f"{folder}/archive")).start()
+    server.execute("INSERT INTO t VALUES (2)")
+    until(lambda: "archive.writes_resumed" in log.read_text())
+    equal((heads("default"), get(server.http_port, "/ready")[0]), ([False], 200))
     server.execute("INSERT INTO s VALUES (2)")
     server.process.kill()
     server.process.wait()

@@ -226,6 +226,7 @@ package final class Archiving: Sendable {
     /// It names no tenant, since /ready needs no login.
     var reasonsNotReady: [String] {
         if fence != nil { return ["the server is fenced, since another writes its archive: see leibrix.archive"] }
+        if statuses.pausesDefaultWrites { return ["writes wait until the log archive is reached: see leibrix.archive"] }
         guard isFollower, case let lagMS = summary.lagMS, lagMS > settings.lagMaxMS else { return [] }
         return ["the follower is \(lagMS / 1_000) s behind its primary: see leibrix.archive"]
     }

@@ -5,6 +5,7 @@
 //   relationChanged   a query under READ COMMITTED                      undoing its writes and locks; a new snapshot
 //   columnsChanged    any statement whose client lacks the columns yet  the same, and a new plan
 //   rightsChanged     any statement, as often as it takes               undoing a query's writes and locks
+//   paused writes     any statement, if the pause ends soon             the same
 internal import Base
 internal import Columnar
 internal import Platform
@@ -41,7 +42,9 @@ struct StatementRunner {
                 return execution
             } catch {
                 guard !session.transaction.isFailed else { throw error }
-                if error.isRightsChange {
+                let isPaused: Bool = session.nesting.depth == 0 && session.server.defaults.isWritePause(error)
+                if isPaused, await !session.server.defaults.awaitWrites() { throw error }
+                if error.isRightsChange || isPaused {
                     if statement.sessionPlan?.isQuery == true { session.tables?.rollBack(to: mark) }
                 } else {
                     guard let cause = RestartCause(of: error), restarts < Self.restartsMax,

@@ -27,8 +27,8 @@ extension SQLSession {
             // Its connection may read a statement before it learns that the session and its rights have ended.
             if login.isAdministrator, isTerminated { throw StatementControl.Stop.cancelled.error }
             first = try attempt(statement, parameters)
-        } catch  where error.isRightsChange {
-            first = .goesOn { () async throws(LeibrixError) in throw .rightsChanged }
+        } catch  where error.isRightsChange || server.defaults.isWritePause(error) {
+            first = .goesOn { () async throws(LeibrixError) in throw error }
         } catch {
             auditIfDenied(error, statement.text.sql)
             failed()

@@ -86,7 +86,10 @@ package final class DatabaseUploader: Sendable {
     private func awaitOpenHead() -> Bool {
         guard home?.isClaimed ?? true, ownership.fence == nil else { return false }
         let mayBeClosed: Bool = !marker.withLock { $0.exists }
-        if mayBeClosed { source.pauseWrites(.archiveIsClosed) }
+        if mayBeClosed {
+            source.pauseWrites(.archiveIsClosed)
+            status.update { $0.pausesWrites = true }
+        }
         let done = Doorbell()
         let isNew = Lock(false)
         background.start { [self] in
@@ -98,6 +101,10 @@ package final class DatabaseUploader: Sendable {
             done.ring()
         }
         done.wait(milliseconds: mayBeClosed ? ArchiveLimits.reopenMS : ArchiveLimits.openMS)
+        if status.figures.pausesWrites {
+            Log.warning("archive.writes_paused", status.subject, .text("reason", LeibrixError.archiveIsClosed.message))
+            status.update { $0.hasLoggedPause = true }
+        }
         return isNew.withLock { $0 }
     }
 
@@ -106,6 +113,8 @@ package final class DatabaseUploader: Sendable {
         let isNew: Bool = try writer.openHead()
         control.withLock { $0.isHeadOpen = true }
         source.pauseWrites(nil)
+        if status.figures.hasLoggedPause { Log.info("archive.writes_resumed", status.subject) }
+        status.update { ($0.pausesWrites, $0.hasLoggedPause) = (false, false) }
         marker.withLock { marker in
             // A missing marker only makes the next start wait for the bucket.
             if !control.withLock({ $0.isClosing || $0.mayCloseHead }) { try? marker.write() }
