@@ -111,8 +111,9 @@ with locale_folder("xx_XX.UTF-8", "en_US.utf8") as rare, postgres(variables={"LO
 
         @checked
         def other_library():
-            """after a start with a locale that orders otherwise, the policies that depend on it show nothing"""
+            """after a start with a locale that orders otherwise, the policies and sorts that depend on it fail"""
             desk = server.connect("desk")
+            refused(server.connect(), "SELECT * FROM by_order t ORDER BY t", "0A000", "cannot reproduce")
             for table in "by_order", "by_maximum":
                 refused(desk, f"TABLE {table}", "42501", "collation")
             equal([count(desk, table) for table in ("by_equality", "by_case")], [1, 2])

@@ -53,9 +53,11 @@ QUERIES = [sql.format(key) for key in ("name", "code", "title", 'title COLLATE "
     "SELECT min(name), min(code), min(title), min(plain) FROM copied", "SELECT label::text FROM labels ORDER BY label",
     "SELECT id FROM firms ORDER BY name USING ~<~", "SELECT id FROM firms ORDER BY title USING ~>~ NULLS LAST",
     'SELECT id FROM firms ORDER BY code COLLATE "en_US"',
+    "SELECT count(*) FILTER (WHERE label < name), count(*) FILTER (WHERE name >= label) FROM labels, firms",
     "SELECT early_titles()", "SELECT id FROM firms WHERE name < 'a'::name ORDER BY id",
     "SELECT id FROM firms ORDER BY (name::citext, id)", "SELECT id FROM firms ORDER BY (to_jsonb(name), id)",
-    """SELECT w FROM unnest(ARRAY['12 A', '1-2A', '1/2A', '12-A', '1.1a', '11a', '1한', '1_한']) w
+    """SELECT w FROM unnest(ARRAY['12 A', '1-2A', '1/2A', '12-A', '1.1a', '11a', '1한', '1_한',
+        '中1', '中1-', '-中1', 'a中1 ', 'a中-1', '中文1-a', '中文-1a']) w
         ORDER BY w COLLATE "en_US.utf8" """,
     "SELECT lower(code), upper(code), initcap(code), code ILIKE 'é%', code NOT ILIKE 'ZÜ%' FROM firms ORDER BY id",
     "SELECT lower(title || 'Σ'), upper(title || 'ß'), initcap(title || '.s') FROM firms ORDER BY id",

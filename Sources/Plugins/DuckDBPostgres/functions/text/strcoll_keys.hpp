@@ -6,6 +6,9 @@
 //
 // So the second level of a key is taken from the text without the skipped characters. Which characters the library
 // treats so is asked of strcoll itself, and one without this fault has none.
+//
+// A second fault shows after characters that have no weight at that level, as Chinese ones: strcoll reads a run that
+// follows them from too early a place. For such texts its reading is repeated here, character by character.
 #pragma once
 #include <atomic>
 #include <clocale>
@@ -25,10 +28,13 @@ public:
 
 private:
 	// Each byte of a character that the locale does not define is a backward one without a weight.
-	enum Direction : uint8_t { UNKNOWN, FORWARD, BACKWARD, UNDEFINED };
+	// WEIGHTLESS is forward, without a weight at the second level.
+	enum Direction : uint8_t { UNKNOWN, FORWARD, BACKWARD, UNDEFINED, WEIGHTLESS };
 
 	std::string Transformed(const std::string &text) const;
 	std::string WithoutSkipped(std::string_view text) const;
+	bool HasRunAfterWeightless(std::string_view text) const;
+	std::string SecondLevelAsRead(std::string_view text) const;
 	Direction DirectionOf(std::string_view character) const;
 
 	const locale_t locale;
