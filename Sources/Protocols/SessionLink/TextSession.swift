@@ -62,7 +62,7 @@ extension ByteBuffer {
     /// The length of the DataRow message at the front, if there is a whole one.
     package var dataRowLength: Int? { !isEmpty && self[0] == UInt8(ascii: "D") ? messageLength : nil }
 
-    var dataRowTexts: [String?] {
+    package var dataRowTexts: [String?] {
         var offset = 7
         return (0..<integer(at: 5, as: UInt16.self)).map { _ in
             let length = Int(integer(at: offset, as: Int32.self))

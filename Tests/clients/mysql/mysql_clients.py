@@ -25,7 +25,7 @@ server.execute("""
         price numeric(10, 2), "Na`me" varchar(20), d date, t time, ts timestamp, tz timestamptz, raw bytea, tags int[]);
     INSERT INTO kinds VALUES (1, true, -2, -9223372036854775808, 1.5, 0.1, -10.50, 'it''s \\ 😀', '2024-02-29',
         '01:02:03.5', '2024-01-01 10:00:00.012', '2024-01-01 10:00:00+01', '\\x00ff', '{1,2}');
-    INSERT INTO kinds (id, f, d, ts) VALUES (2, 'NaN', 'infinity', '0044-03-15 BC');
+    INSERT INTO kinds (id) VALUES (2);
     CREATE TABLE child (id bigint PRIMARY KEY, kind int REFERENCES kinds);
     CREATE VIEW endless AS SELECT sum(i % 7) AS n FROM range(1000000000000) t(i);
     CREATE SCHEMA other; CREATE VIEW other.numbers AS SELECT i FROM range(20000) t(i)""")
@@ -87,17 +87,22 @@ def binary_rows():
 @checked
 def refusals():
     """writes and what is outside the subset are refused, and the connection goes on"""
+    server.execute("""CREATE VIEW other.beyond AS SELECT CASE i WHEN 9000 THEN 'NaN' ELSE 1::float8 END AS f,
+        date 'infinity' AS d, timestamp '0044-03-15 BC' AS ts FROM range(20000) t(i)""")
     for number, statements in {
         "1290": ["DELETE FROM kinds", "CREATE TABLE t (a int)", "/*!50000 DROP TABLE child */"],
         "1235": ["SELECT nextval('s')", "SELECT @a", "SET NAMES latin1", "SET sql_mode = 'ANSI'", "SELECT x'41'"],
         "1064": ["select $$", "", "SELECT 1; SELECT 2", "SELECT 1 INTO OUTFILE 'x'", "SELECT 'a", "SELECT ?"],
         "1146": ["SELECT * FROM nowhere", "SHOW CREATE TABLE nowhere", 'DESCRIBE `a"; --`'],
+        "cannot express": [f"SELECT {column} FROM other.beyond" for column in ("f", "d", "ts")],
         "1054": ["SELECT nothing FROM kinds"],
         "1193": ["SELECT @@nothing"],
         "too deeply": ["SELECT " + "(" * 500, "SELECT 1" + "+1" * 500, "SELECT " + "SQRT(" * 60 + "1" + ")" * 60],
     }.items():
         for sql in statements:
             refused(number, rows, sql)
+    equal(rows("SELECT LOWER(CAST(f AS CHAR)), CAST(d AS CHAR) FROM other.beyond WHERE f > 1"), [("nan", "infinity")])
+    server.execute("DROP VIEW other.beyond")
     equal(rows("SHOW WARNINGS")[0][:2], ("Error", 1105))
     equal(rows("SELECT COUNT(*) FROM kinds"), [(2,)])
 

@@ -138,8 +138,11 @@ final class MySQLConnection {
         session.engine.warnings = []
         let columns = try await session.start(translation)
         let (engine, rows) = (session.engine, session.engine.rows)
+        func discardRows() async throws(LeibrixError) {
+            repeat { while let length = rows.dataRowLength { rows.consume(length) } } while try await engine.fetch()
+        }
         guard !columns.isEmpty else {
-            while try await engine.fetch() { while let length = rows.dataRowLength { rows.consume(length) } }
+            try await discardRows()
             throw .unsupported("a result without columns")
         }
         // Most errors come before the first row, and are then the whole answer.
@@ -148,6 +151,13 @@ final class MySQLConnection {
         let writer = RowWriter(fields: sendDefinitions(columns, translation.labels), isBinary: isBinary, rows: rows)
         while true {
             while hasRows, let length = rows.dataRowLength {
+                if let place = writer.inexpressibleColumn {
+                    let value: String = rows.dataRowTexts[place] ?? ""
+                    try await discardRows()
+                    throw LeibrixError(
+                        .outOfRange, "MySQL's protocol cannot express the value \(value) in column \(place + 1)",
+                        hint: "Cast the column to CHAR, or leave such rows out.")
+                }
                 output.packet(writer.append)
                 rows.consume(length)
             }

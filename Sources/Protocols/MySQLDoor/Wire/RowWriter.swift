@@ -1,5 +1,4 @@
-// DataRow messages in PostgreSQL's text format as MySQL's text or binary rows. Values that MySQL cannot express
-// (NaN, infinities, years outside 1 to 9999) are NULL.
+// DataRow messages in PostgreSQL's text format as MySQL's text or binary rows.
 internal import Reactor
 internal import ValueFormats
 
@@ -10,7 +9,25 @@ struct RowWriter {
     let isBinary: Bool
     let rows: ByteBuffer
 
-    /// Writes the payload for the message at the front of `rows`.
+    /// The first column of the message at the front of `rows` whose value MySQL cannot express: NaN, an infinity, or a
+    /// year outside 1 to 9999.
+    var inexpressibleColumn: Int? {
+        var offset: Int = 7
+        for (index, field) in fields.enumerated() {
+            let length = Int(rows.integer(at: offset, as: Int32.self))
+            let start: Int = offset + 4
+            offset = start + max(0, length)
+            guard length > 0 else { continue }
+            switch field {
+            case .float, .double, .decimal: if !isDigit(offset - 1) { return index }
+            case .date, .datetime, .timestamp: if !isDigit(offset - 1) || isDigit(start + 4) { return index }
+            default: break
+            }
+        }
+        return nil
+    }
+
+    /// Writes the payload for the message at the front of `rows`, which has no `inexpressibleColumn`.
     func append(to out: ByteBuffer) {
         // A binary row begins with a zero byte and a bitmap of its NULLs, whose first two bits are unused.
         let bitmap = out.count + 1
@@ -20,7 +37,10 @@ struct RowWriter {
             let length = Int(rows.integer(at: offset, as: Int32.self))
             let cell = offset + 4..<offset + 4 + max(0, length)
             offset = cell.upperBound
-            if length >= 0, append(cell, field, to: out) { continue }
+            if length >= 0 {
+                append(cell, field, to: out)
+                continue
+            }
             let place = bitmap + (index + 2) / 8
             if isBinary {
                 out.put(integer: out[place] | UInt8(1) << ((index + 2) % 8), at: place)
@@ -30,42 +50,38 @@ struct RowWriter {
         }
     }
 
-    /// False for NULL.
-    private func append(_ cell: Range<Int>, _ field: FieldType, to out: ByteBuffer) -> Bool {
+    private func append(_ cell: Range<Int>, _ field: FieldType, to out: ByteBuffer) {
         switch field {
         case .tiny:
             let value: UInt8 = rows[cell.lowerBound] == UInt8(ascii: "t") ? 1 : 0
             if !isBinary { out.append(length: 1) }
             out.append(isBinary ? value : value + UInt8(ascii: "0"))
-            return true
+            return
         case .short, .long, .longLong:
             guard isBinary else { break }
             let value = isDigit(cell.lowerBound) ? number(cell) : 0 &- number(cell.dropFirst())
             out.append(little: value, bytes: field == .short ? 2 : field == .long ? 4 : 8)
-            return true
+            return
         case .float, .double, .decimal:
-            guard isDigit(cell.upperBound - 1) else { return false }
             guard isBinary, field != .decimal else { break }
             let text = String(decoding: rows.bytes(at: cell.lowerBound, count: cell.count), as: UTF8.self)
             let bits = field == .float ? UInt64((Float(text) ?? 0).bitPattern) : (Double(text) ?? 0).bitPattern
             out.append(little: Int(truncatingIfNeeded: bits), bytes: field == .float ? 4 : 8)
-            return true
+            return
         case .date, .datetime, .timestamp, .time:
-            guard isDigit(cell.upperBound - 1), field == .time || !isDigit(cell.lowerBound + 4) else { return false }
             appendTemporal(cell, field, to: out)
-            return true
+            return
         case .blob:
             func nibble(_ offset: Int) -> UInt8 { rows[offset] & 15 + (isDigit(offset) ? 0 : 9) }
             out.append(length: cell.count / 2 - 1)
             for offset in stride(from: cell.lowerBound + 2, to: cell.upperBound, by: 2) {
                 out.append(nibble(offset) << 4 | nibble(offset + 1))
             }
-            return true
+            return
         default: break
         }
         out.append(length: cell.count)
         out.append(cell, of: rows)
-        return true
     }
 
     private func isDigit(_ offset: Int) -> Bool { rows[offset] &- UInt8(ascii: "0") < 10 }
