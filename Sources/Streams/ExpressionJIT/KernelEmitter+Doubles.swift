@@ -23,12 +23,27 @@ extension KernelEmitter {
         case .truncate: Result(data: round(a, .towardZero), null: null)
         case .root: Result(data: asm("vsqrtpd", a), null: null, error: asm.compare(a, .less, asm.zero))
         case .checkedDivide: checkedDivide(a, b, null: null)
+        case .checkedAdd: finite(asm("vaddpd", a, b), null: null)
+        case .checkedSubtract: finite(asm("vsubpd", a, b), null: null)
+        case .checkedMultiply: checkedMultiply(a, b, null: null)
         }
     }
 
+    /// Also reports the valid results of infinite operands, which the interpreter then tells apart.
+    private func finite(_ value: Operand, null: Operand) -> Result {
+        Result(data: value, null: null, error: asm.isInfinite(value))
+    }
+
+    private func checkedMultiply(_ a: Operand, _ b: Operand, null: Operand) -> Result {
+        let product: Operand = asm("vmulpd", a, b)
+        let underflows: Operand = asm.and(isZero(product), not: asm.or(isZero(a), isZero(b)))
+        return Result(data: product, null: null, error: asm.or(asm.isInfinite(product), underflows))
+    }
+
+    private func isZero(_ value: Operand) -> Operand { asm.compare(value, .equal, asm.zero) }
+
     /// Also reports some valid divisions of infinities and NaN, which are too rare to tell apart here.
     private func checkedDivide(_ a: Operand, _ b: Operand, null: Operand) -> Result {
-        func isZero(_ value: Operand) -> Operand { asm.compare(value, .equal, asm.zero) }
         let quotient: Operand = asm("vdivpd", a, b)
         let outOfRange: Operand = asm.or(asm.isInfinite(quotient), asm.and(isZero(quotient), not: isZero(a)))
         return Result(data: quotient, null: null, error: asm.or(isZero(b), outOfRange))

@@ -14,6 +14,8 @@ package struct KernelPlan: Sendable {
         case add, subtract, multiply, divide, negate, absolute, floor, ceil, truncate, root
         /// Division by zero, overflow and underflow are errors.
         case checkedDivide
+        /// Overflow and underflow are errors.
+        case checkedAdd, checkedSubtract, checkedMultiply
     }
 
     package enum Comparison: Sendable {

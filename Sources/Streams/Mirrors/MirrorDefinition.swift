@@ -14,8 +14,8 @@ package struct MirrorDefinition: Sendable, Equatable {
     package var alterableOptions: [String: String] = [:]
     /// The indexes that it has without CREATE INDEX.
     package var ownIndexes: Set<String> = []
-    /// The slot's, which a statement that does not name them leaves as they are.
-    package static let slotOptionNames: [String] = ["publication", "failover"]
+    /// A statement that does not name them leaves them as they are: the slot's, and one whose default has changed.
+    package static let keptOptionNames: [String] = ["publication", "failover", "ordered_enums"]
 
     package static var defaults: [String: String] {
         ["verify_interval": interval(MirrorLimits.verifyIntervalMS), "verify_repair": "true"]
@@ -44,7 +44,7 @@ package struct MirrorDefinition: Sendable, Equatable {
 
     private mutating func set(_ settings: MirrorSettings, keeps: Bool, ordersEnums: Bool) {
         if keeps { fixedOptions["keep_definitions"] = "true" }
-        if ordersEnums, !keeps { fixedOptions["ordered_enums"] = "true" }
+        if !ordersEnums { fixedOptions["ordered_enums"] = "false" }
         fixedOptions["publication"] = settings.slot.publication.map { sqlString($0) }
         alterableOptions["failover"] = settings.slot.followsFailover.map { String($0) }
         alterableOptions["verify_interval"] = Self.interval(settings.verifyIntervalMS)

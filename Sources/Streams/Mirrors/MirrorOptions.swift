@@ -36,7 +36,7 @@ package struct MirrorOptions: Sendable {
         }
         if !isAlteration {
             keepsDefinitions = try reader.boolean("keep_definitions") ?? false
-            hasOrderedEnums = try reader.boolean("ordered_enums") == true || keepsDefinitions
+            hasOrderedEnums = try reader.boolean("ordered_enums") != false || keepsDefinitions
             slot.publication = try Self.publication(&reader)
         }
         if let option = reader.take("verify_interval") {

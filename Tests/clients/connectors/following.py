@@ -416,7 +416,7 @@ with running:
         mirror("parts", "id int PRIMARY KEY, n numeric", "SELECT g, g % 7 FROM generate_series(1, 5000) g")
         source.execute("CREATE TABLE replaced (id int PRIMARY KEY, n numeric); INSERT INTO replaced VALUES (-1, 0)")
         said = notices(iceberg("again", "SELECT * FROM parts"))
-        assert 'rounds the numeric "n"' in said and "did not write" not in said, said
+        assert 'stops at a value of "n"' in said and "did not write" not in said, said
         lake_has("again", "parts", "count(*)")
         server.execute("DROP SINK again")
         source.execute("DELETE FROM parts WHERE id % 2 = 0")

@@ -239,15 +239,15 @@ with running:
 
     @checked
     def enums():
-        """enums keep the source's order where that is asked for, through new and renamed labels; a notice says so"""
+        """enums keep the source's order through new and renamed labels; a notice says where they do not"""
         source.execute("""CREATE TYPE level AS ENUM ('low', 'high'); CREATE TABLE texts (id int PRIMARY KEY, n level);
             CREATE TABLE levels (LIKE texts INCLUDING ALL); INSERT INTO levels VALUES (1, 'high'), (2, 'low')""")
         notices = []
         with server.connect() as client:
             client.add_notice_handler(lambda notice: notices.append(notice.message_hint))
-            client.execute("CREATE MIRROR texts FROM shop.texts")
+            client.execute("CREATE MIRROR texts FROM shop.texts WITH (ordered_enums = false)")
         assert "ordered_enums" in notices[0]
-        create = "CREATE MIRROR levels FROM shop.levels WHERE {} WITH (ordered_enums = true)".format
+        create = "CREATE MIRROR levels FROM shop.levels WHERE {}".format
         server.refuses(create("n > 'low'"), "by its order")
         server.execute(create("n <> 'none'"))
         query = "SELECT min(n)::text, max(n)::text, string_agg(n::text, ' ' ORDER BY n) FROM levels WHERE n >= 'low'"

@@ -70,14 +70,16 @@ def short_years():
 
 @checked
 def accessors():
-    """JSON paths and negative subscripts are DuckDB's over a source, and PostgreSQL's over a table"""
+    """JSON paths and negative subscripts are PostgreSQL's over a table, and refused over a source"""
     query = """SELECT doc->>'$.a[0]' AS path, len(CAST(doc->'$.a' AS JSON[])) AS items, doc->>'$ref' AS key,
                (string_split(tags, ','))[-1] AS last, (string_split(tags, ','))[-n] AS computed FROM """
-    for kind, row in [("source", ("7", 2, "r", "c", "b")), ("table", (None, None, "r", None, None))]:
-        db.run(f"CREATE {kind} a_{kind} (doc json, tags text, n int)")
-        db.run(f"CREATE MATERIALIZED VIEW of_{kind} AS {query} a_{kind}")
-        db.run(f"""INSERT INTO a_{kind} VALUES ('{{"a": [7, 8], "$ref": "r"}}', 'a,b,c', 2)""")
-        db.gives(f"SELECT * FROM of_{kind}", row)
+    row = (None, None, "r", None, None)
+    db.run("CREATE SOURCE a_source (doc json, tags text, n int)")
+    db.refuses(f"CREATE MATERIALIZED VIEW of_source AS {query} a_source", "0A000")
+    db.run("CREATE TABLE a_table (doc json, tags text, n int)")
+    db.run(f"CREATE MATERIALIZED VIEW of_table AS {query} a_table")
+    db.run("""INSERT INTO a_table VALUES ('{"a": [7, 8], "$ref": "r"}', 'a,b,c', 2)""")
+    db.gives("SELECT * FROM of_table", row)
     db.gives(query + "a_table", row)
 
 

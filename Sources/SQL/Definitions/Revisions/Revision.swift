@@ -112,7 +112,7 @@ package struct Revision: Sendable, Equatable {
 
     package init(from old: MirrorDefinition, to wanted: MirrorDefinition, name: String) {
         var new: MirrorDefinition = wanted
-        for option in MirrorDefinition.slotOptionNames {
+        for option in MirrorDefinition.keptOptionNames {
             new.fixedOptions[option] = new.fixedOptions[option] ?? old.fixedOptions[option]
             new.alterableOptions[option] = new.alterableOptions[option] ?? old.alterableOptions[option]
         }

@@ -286,9 +286,11 @@ package struct StreamHandler: StatementWork {
             rules.lengths[name] = length
             return DataType.Field(name, .varchar)
         }
-        let field = try field(column, parsed)
-        // Other connectors make numbers of a fixed size.
-        return type?.type == .numeric && [nil, "files"].contains(connector) ? DataType.Field(name, .numeric) : field
+        guard type?.type == .numeric else { return try field(column, parsed) }
+        // The generator makes up values that fit.
+        if connector == "generator" { return DataType.Field(name, DataType.numeric.followed) }
+        let takesAnyDigits: Bool = [nil, "files", "kafka", "websocket"].contains(connector)
+        return takesAnyDigits ? DataType.Field(name, .numeric) : try field(column, parsed)
     }
 
     func field(_ column: CreateSource.Column, _ parsed: ParsedQuery) throws(LeibrixError) -> DataType.Field {
@@ -297,6 +299,11 @@ package struct StreamHandler: StatementWork {
                 .streamNotSupported, "a source's column cannot be of type \(parsed.text.string(column.type.range))",
                 hint: "BOOLEAN, integers, REAL, DOUBLE, DECIMAL, VARCHAR, DATE, TIME, TIMESTAMP and TIMESTAMPTZ can, without a length.",
                 position: column.type.position)
+        }
+        guard type.type != .numeric else {
+            throw LeibrixError(
+                .streamNotSupported, "this connector cannot keep all digits of a numeric without a precision",
+                hint: "Declare the column as numeric(p, s).", position: column.type.position)
         }
         return DataType.Field(column.name.name, type.type.followed)
     }

@@ -63,7 +63,7 @@ extension Replication {
             + new.source.mirroredColumns.filter { $0.isEnum && $0.labels == nil }.map { column in
                 LeibrixError(
                     .incompatibleSchema, "enum column \"\(column.name)\" is mirrored as text, and sorts alphabetically",
-                    hint: "WITH (ordered_enums = true) keeps the source's order for ORDER BY, min, max and comparisons."
+                    hint: "Without ordered_enums = false it has the source's order in ORDER BY, min and comparisons."
                 )
             }
     }

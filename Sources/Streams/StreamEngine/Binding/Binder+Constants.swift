@@ -76,8 +76,31 @@ extension Binder {
     }
 
     private func readAlike(_ operands: [Expression]) throws(LeibrixError) -> [Expression] {
+        if scope.planVersion.isAtLeast(.sixth), let labelled = withLabels(operands) { return labelled }
         guard let type = typeBesideLiterals(operands) else { return operands }
         return try operands.map { (operand) throws(LeibrixError) in try read(operand, as: type) ?? operand }
+    }
+
+    /// Beside a cast to an enum its labels are cast too, or the library would make texts of all, which sort otherwise.
+    private func withLabels(_ operands: [Expression]) -> [Expression]? {
+        guard operands.contains(where: { Self.quoted($0) != nil }) else { return nil }
+        for operand in operands where Self.isCastToUsersType(operand) {
+            guard let type = libraryType(of: operand), case .enumeration(let labels) = type else { continue }
+            return operands.map { operand in
+                Self.quoted(operand).map(labels.contains) == true
+                    ? Expression(.cast(operand, type, isTry: false), location: operand.location) : operand
+            }
+        }
+        return nil
+    }
+
+    /// Also inside the dialect's markers.
+    private static func isCastToUsersType(_ expression: Expression) -> Bool {
+        switch expression.kind {
+        case .cast(_, .other, _), .cast(_, .enumeration, _): true
+        case .call(let call): call.name.hasPrefix("lbx_") && call.arguments.contains(where: isCastToUsersType)
+        default: false
+        }
     }
 
     /// The common type of the operands that are not quoted; nil if none is quoted.
@@ -99,11 +122,12 @@ extension Binder {
     }
 
     /// The engine holds no intervals, so only the library knows.
-    private func isInterval(_ expression: Expression) -> Bool {
+    private func isInterval(_ expression: Expression) -> Bool { libraryType(of: expression) == DataType.interval }
+
+    private func libraryType(of expression: Expression) -> DataType? {
         var text = ForeignText(self)
-        guard let library = scope.library, let sql = try? text.sql(expression) else { return false }
-        let made = try? library.expression(sql, text.arguments.map(\.type), functions: text.functions)
-        return made?.type == DataType.interval
+        guard let library = scope.library, let sql = try? text.sql(expression) else { return nil }
+        return (try? library.expression(sql, text.arguments.map(\.type), functions: text.functions))?.type
     }
 
     private func typeOfResults(_ results: [Expression]) -> DataType? {

@@ -36,7 +36,8 @@ extension Binder {
         try requireValidConstants(in: text, expression)
         guard made.type.laneKind != nil else {
             throw Self.unsupported(
-                "a value of type \(made.type)", expression, hint: "unnest(…) makes rows of a list's elements, to_json(…) a text of any value; inside of expressions lists are there.")
+                "a value of type \(made.type)", expression,
+                hint: "Cast it to text. unnest(…) makes rows of a list's elements, and to_json(…) a text of any value.")
         }
         guard text.arguments.isEmpty else { return .call(.foreign(ForeignCall(sql: sql, expression: made)), text.arguments, made.type) }
         if let dependency = made.dependency { throw .varying(dependency) }

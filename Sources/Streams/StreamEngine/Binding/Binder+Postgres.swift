@@ -33,6 +33,9 @@ extension Binder {
         for argument in call.arguments { arguments.append(try bind(argument)) }
         // The engine would compute with more digits than a real has.
         if scope.isExact, arguments.contains(where: { $0.type == .real }) { throw Self.unsupported("\(call.name)() of a real", expression) }
+        if scope.planVersion.isAtLeast(.sixth), arguments.count == 2, arguments.allSatisfy({ $0.type == .real }) {
+            throw Self.unsupported("\(call.name)() of reals", expression)
+        }
         if scope.isExact, call.name == "round", Self.addsDigits(arguments) { throw Self.unsupported("round() to more digits", expression) }
         // A regclass is held as a number, and only the library knows its name.
         if call.name == "lbx_text", scope.planVersion.isAtLeast(.fifth),
@@ -47,8 +50,19 @@ extension Binder {
         if call.isOperator || call.name == "mod", arguments.contains(where: { $0.type == .integer }) {
             arguments = arguments.map { $0.type == .smallInt ? .cast($0, .integer, isTry: false) : $0 }
         }
-        if let scalar = try scope.withAllDigits(call.name, arguments) ?? Self.postgres(call.name, arguments) { return scalar }
+        if let scalar = try scope.withAllDigits(call.name, arguments) ?? Self.postgres(call.name, arguments) {
+            return scope.planVersion.isAtLeast(.sixth) ? Self.checkingRange(scalar) : scalar
+        }
         throw Self.unsupported("the function \(call.name)()", expression)
+    }
+
+    private static func checkingRange(_ scalar: Scalar) -> Scalar {
+        switch scalar {
+        case .call(.add, let operands, .double): .call(.checkedAdd, operands, .double)
+        case .call(.subtract, let operands, .double): .call(.checkedSubtract, operands, .double)
+        case .call(.multiply, let operands, .double): .call(.checkedMultiply, operands, .double)
+        default: scalar
+        }
     }
 
     /// LIKE with a constant pattern that has no escapes. The library would take microseconds per row for it.

@@ -17,6 +17,7 @@ struct Binder {
         if isNested { return try bindPart(expression) }
         var nested: Binder = self
         nested.isNested = true
+        try nested.refuseDuckDBAccessors(in: expression)
         let scalar: Scalar = try nested.bindPart(expression)
         try requireValidConstants(in: scalar, expression)
         return scalar

@@ -36,6 +36,7 @@ extension Instruction {
     ]
     private static let doubles: [DoubleMath: KernelPlan.DoubleOperation] = [
         .add: .add, .subtract: .subtract, .multiply: .multiply, .divide: .divide, .quotient: .checkedDivide,
+        .checkedAdd: .checkedAdd, .checkedSubtract: .checkedSubtract, .checkedMultiply: .checkedMultiply,
         .negate: .negate, .absolute: .absolute, .floor: .floor, .ceil: .ceil, .truncate: .truncate, .root: .root,
     ]
     private static let comparisons: [CompareOp: KernelPlan.Comparison] = [

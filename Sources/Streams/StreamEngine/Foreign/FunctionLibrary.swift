@@ -17,8 +17,8 @@ public protocol FunctionLibrary: AnyObject, Sendable {
     /// The rules that the stream is planned by.
     var planVersion: StreamPlanVersion { get }
 
-    /// Whether `doc->'$.a'` is a path and `list[-1]` the last element, as in DuckDB. nil keeps a stored plan, in
-    /// which only the engine's own instructions read paths.
+    /// Whether `doc->'$.a'` is a path and `list[-1]` the last element, as in DuckDB, or from the sixth plan version
+    /// on is refused. nil keeps a stored plan, in which only the engine's own instructions read paths.
     var hasDuckDBAccessors: Bool? { get }
 
     /// `sql` over the columns c0, c1, … of these types. `functions` are the names it calls. Throws what it is refused with.

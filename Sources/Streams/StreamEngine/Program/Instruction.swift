@@ -30,7 +30,7 @@ enum Opcode: BitwiseCopyable, Sendable {
 
 enum IntMath: UInt8, BitwiseCopyable { case add, subtract, multiply, divide, modulo, negate, absolute, and, or, xor, left, right, range, sign, roundTo, bitCount, commonDivisor, commonMultiple, divisor }
 enum DoubleMath: UInt8, BitwiseCopyable {
-    case add, subtract, multiply, divide, modulo, power, quotient
+    case add, subtract, multiply, divide, modulo, power, quotient, checkedAdd, checkedSubtract, checkedMultiply
     case negate, absolute, floor, ceil, round, truncate, root, ln, log10, log2, exp, sign
     case sin, cos, tan, asin, acos, atan, atan2, cot, cbrt, sinh, cosh, tanh, asinh, acosh, atanh, degrees, radians, gamma, logGamma
 }

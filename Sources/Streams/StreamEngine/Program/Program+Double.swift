@@ -9,9 +9,26 @@ extension Program {
         for row in 0..<count { out[row] = body(a[row], b[row]) }
     }
 
+    /// Fails where finite operands give an infinity, or with `canUnderflow` where others than 0 give 0.
+    @inline(__always)
+    private func checkedDoubles(
+        _ instruction: Instruction, _ count: Int, canUnderflow: Bool, _ body: (Double, Double) -> Double
+    ) {
+        let a = registers[Int(instruction.a)].doubles
+        let b = registers[Int(instruction.b)].doubles
+        let out = registers[Int(instruction.out)].doubles
+        for row in 0..<count {
+            let result: Double = body(a[row], b[row])
+            out[row] = result
+            guard result.isInfinite || canUnderflow && result == 0 else { continue }
+            if a[row].isFinite, b[row].isFinite, a[row] != 0, b[row] != 0 { fail(row, .overflow, instruction) }
+        }
+    }
+
     func runDouble(_ operation: DoubleMath, _ instruction: Instruction, _ count: Int) {
         switch operation {
         case .add, .subtract, .multiply, .divide, .modulo, .power, .quotient, .atan2: mergeNulls(instruction, count)
+        case .checkedAdd, .checkedSubtract, .checkedMultiply: mergeNulls(instruction, count)
         default: copyNulls(instruction, count)
         }
         switch operation {
@@ -20,6 +37,9 @@ extension Program {
         case .multiply: doubles(instruction, count) { $0 * $1 }
         case .divide: doubles(instruction, count) { $0 / $1 }
         case .quotient: quotients(instruction, count)
+        case .checkedAdd: checkedDoubles(instruction, count, canUnderflow: false) { $0 + $1 }
+        case .checkedSubtract: checkedDoubles(instruction, count, canUnderflow: false) { $0 - $1 }
+        case .checkedMultiply: checkedDoubles(instruction, count, canUnderflow: true) { $0 * $1 }
         case .modulo: doubles(instruction, count) { fmod($0, $1) }
         case .power: doubles(instruction, count) { pow($0, $1) }
         case .negate: doubles(instruction, count) { a, _ in -a }

@@ -178,7 +178,8 @@ struct ProgramCompiler {
         .squareRoot: .root, .naturalLog: .ln, .log10: .log10, .log2: .log2, .exponential: .exp, .sign: .sign,
         .sine: .sin, .cosine: .cos, .tangent: .tan, .arcSine: .asin, .arcCosine: .acos, .arcTangent: .atan, .arcTangent2: .atan2, .cotangent: .cot, .cubeRoot: .cbrt,
         .sinh: .sinh, .cosh: .cosh, .tanh: .tanh, .asinh: .asinh, .acosh: .acosh, .atanh: .atanh, .degrees: .degrees, .radians: .radians, .gamma: .gamma,
-        .logGamma: .logGamma,
+        .logGamma: .logGamma, .checkedAdd: .checkedAdd, .checkedSubtract: .checkedSubtract,
+        .checkedMultiply: .checkedMultiply,
     ]
 
     private mutating func callText(_ text: TextFunction, _ places: [Int], _ type: DataType, _ guarded: Int) -> Int {

@@ -143,6 +143,8 @@ enum ScalarFunction: Hashable, Sendable {
     case add, subtract, multiply, divide, integerDivide, modulo, negate, absolute
     /// As PostgreSQL divides: a number that is not 0, beside what it divides; and the quotient of DOUBLEs. Anything else fails.
     case divisor, quotient
+    /// Of DOUBLEs, as in PostgreSQL: overflow and underflow fail.
+    case checkedAdd, checkedSubtract, checkedMultiply
     case bitAnd, bitOr, bitXor, shiftLeft, shiftRight
     case equal, notEqual, less, lessOrEqual, greater, greaterOrEqual
     case and, or, not, isNull, isNotNull, isDistinct, isNotDistinct

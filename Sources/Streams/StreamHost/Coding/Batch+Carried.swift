@@ -15,11 +15,11 @@ extension Batch {
     }
 
     /// Texts of numerics as decimals, where `types` has one. nil where such a decimal cannot hold a value.
-    func withDecimals(_ types: [DataType]) -> Batch? {
+    func withDecimals(_ types: [DataType], rounding: Bool = true) -> Batch? {
         converted { place, column in
             column.type.base == .varchar && types[place] == DataType.numeric.followed ? types[place] : nil
         } by: {
-            $0.streamedNumber
+            $0.streamedNumber(rounding: rounding)
         }
     }
 
@@ -45,8 +45,10 @@ extension Batch {
 
 extension Value {
     /// A numeric with ten digits behind the point, rounded half away from zero; nil for one that is no such decimal.
-    fileprivate var streamedNumber: Value? {
+    fileprivate func streamedNumber(rounding: Bool) -> Value? {
         guard case .string(let text) = self else { return self }
+        let dropped = text.utf8.drop { $0 != UInt8(ascii: ".") }.dropFirst(11)
+        guard rounding || dropped.allSatisfy({ $0 == UInt8(ascii: "0") }) else { return nil }
         return OpenNumeric(text).decimal(width: 38, scale: 10).map { .decimal($0, width: 38, scale: 10) }
     }
 

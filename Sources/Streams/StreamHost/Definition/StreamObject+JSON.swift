@@ -23,6 +23,7 @@ extension StreamObject {
         if let sharding { members.append(.init("sharding", sharding.json)) }
         if !rules.isEmpty { members.append(.init("rules", rules.json)) }
         if kind == .sink { members.append(.init("copies_input", .bool(delivery.mayCopyInput))) }
+        if kind == .sink, !delivery.roundsNumerics { members.append(.init("keeps_digits", .bool(true))) }
         add("emit", emit.map(Self.text))
         add("late", lateName)
         if let stateTTLMicros { members.append(.init("state_ttl", .integer(stateTTLMicros))) }
@@ -73,6 +74,7 @@ extension StreamObject {
         backing = json["backing"].flatMap(ViewBacking.init)
         rules = json["rules"].map(SourceRules.init) ?? SourceRules()
         delivery.mayCopyInput = kind != .sink || json["copies_input"] == .bool(true)
+        delivery.roundsNumerics = kind == .sink && json["keeps_digits"] != .bool(true)
         if let written = json["meaning"] {
             guard let meaning = QueryMeaning(json: written) else { return nil }
             self.meaning = meaning

@@ -19,6 +19,8 @@ public struct StreamObject: Sendable, Hashable {
     struct Delivery: Sendable, Hashable {
         /// A sink with a key may keep a copy of its input. Those of earlier releases have none in their checkpoints.
         var mayCopyInput = true
+        /// A sink of an earlier release rounds numerics to ten decimals. Its target has its keys in that form.
+        var roundsNumerics: Bool = false
         /// What the sink that it continues was called at its target.
         var inheritedIdentity: String?
         /// See `SinkLedger.epochOffset`.

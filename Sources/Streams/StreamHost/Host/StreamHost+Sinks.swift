@@ -60,12 +60,13 @@ extension StreamHost {
         (context.hasUniqueKey, context.columnOrigins) = (!object.delivery.mayCopyInput, columnOrigins(of: object))
         grant(&context)
         context.tableFormats = configuration.tableFormats
-        let columns = columns.map { DataType.Field($0.name, $0.type.followed) }
+        let written = SinkColumns(columns, of: object)
+        let columns: [DataType.Field] = written.fields
         let spec = ConnectorSpec(name: object.name, kind: object.connector ?? "", options: object.options, format: object.format, columns: columns)
         let path = configuration.directory.map { "\($0)/host/sink-\(object.number).state" }
         let access = ConnectorAccess(spec, context)
         if let sink = try configuration.connectors.makeTransactionalSink(spec, context) {
-            let writer = TransactionalWriter(sink, types: columns.map(\.type), path: path, configuration)
+            let writer = TransactionalWriter(sink, columns: written, path: path, configuration)
             writer.origin = (spec, context)
             if let inheritedIdentity { writer.inherit(inheritedIdentity, as: object) }
             if writer.replacesRows, !isRecovering {
@@ -78,7 +79,7 @@ extension StreamHost {
         }
         let sink = try configuration.connectors.makeSink(spec, context)
         let writer = ConnectorWriter(
-            sink, types: columns.map(\.type), path: path, disk: configuration.disk, fault: configuration.fault)
+            sink, columns: written, path: path, disk: configuration.disk, fault: configuration.fault)
         return (writer, access, try configuration.connectors.makePacing(spec, context))
     }
 

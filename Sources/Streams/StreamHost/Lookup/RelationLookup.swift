@@ -35,17 +35,23 @@ final class RelationLookup: ConvertingLookup {
         let renames: DatasetRenames? = input.table == nil ? host.lookups.datasetRenames.withLock { $0 }?.call : nil
         findRenames = { renames?(DatasetName(schema: input.schema, name: input.name)) ?? [:] }
         let references: ColumnReferences = try ColumnReferences(serialized: host.parser.parse(reader).serialized)
+        let mayRound: Bool = reader.meaning?.planVersion.isAtLeast(.sixth) != true
         list = input.columns.map {
-            references.mayRead($0.name, of: input.name) ? Self.value(of: $0, mayBeRetyped: input.table == nil) : "NULL"
+            references.mayRead($0.name, of: input.name)
+                ? Self.value(of: $0, mayBeRetyped: input.table == nil, mayRound: mayRound) : "NULL"
         }.joined(separator: ", ")
     }
 
     /// A column in the type that the stream was planned with. A dataset may have been replaced since.
-    private static func value(of column: DataType.Field, mayBeRetyped: Bool) -> String {
+    private static func value(of column: DataType.Field, mayBeRetyped: Bool, mayRound: Bool) -> String {
         let name: String = "r.\(sqlIdentifier(column.name))"
         let cast: String = "CAST(\(name) AS \(column.type))"
         switch column.type {
         // A numeric of any size is a decimal to a stream.
+        case DataType.numeric.followed where !mayRound:
+            let message: String = sqlString(
+                "column \"\(column.name)\" has a value with more than 10 decimals: give it a type numeric(p, s)")
+            return "CASE WHEN \(cast) <> \(name) THEN error(\(message)) ELSE \(cast) END"
         case .decimal: return cast
         case _ where !mayBeRetyped, .alias: return name
         case .tinyInt, .smallInt, .integer, .bigInt, .date:

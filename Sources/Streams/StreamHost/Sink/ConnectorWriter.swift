@@ -8,7 +8,7 @@ internal import StreamEngine
 /// and token in one step, then the rows are shown.
 final class ConnectorWriter: SinkWriter, @unchecked Sendable {
     private let sink: ConnectedSink
-    private let types: [DataType]
+    private let columns: SinkColumns
     private let path: String?
     private let disk: any Disk
     private let fault: @Sendable (String) -> Void
@@ -20,9 +20,12 @@ final class ConnectorWriter: SinkWriter, @unchecked Sendable {
     private var hasFailed = false
 
     /// `path` is of the file that keeps the position; nil where nothing survives.
-    init(_ sink: ConnectedSink, types: [DataType], path: String?, disk: any Disk, fault: @escaping @Sendable (String) -> Void) {
+    init(
+        _ sink: ConnectedSink, columns: SinkColumns, path: String?, disk: any Disk,
+        fault: @escaping @Sendable (String) -> Void
+    ) {
         self.sink = sink
-        self.types = types
+        self.columns = columns
         self.path = path
         self.disk = disk
         self.fault = fault
@@ -58,8 +61,7 @@ final class ConnectorWriter: SinkWriter, @unchecked Sendable {
         let entries = given.dropping(through: decided?.position ?? .min, andThen: 0)
         hasFailed = !entries.isEmpty
         if entries.isEmpty { return }
-        let batches = entries.compactMap { $0.batch.withDecimals(types) }
-        guard batches.count == entries.count else { throw .notStreamed }
+        let batches: [Batch] = try entries.map { (entry) throws(LeibrixError) in try columns.converted(entry.batch) }
         for (batch, entry) in zip(batches, entries) { try sink.write(batch, weights: entry.weights) }
         fault("sink-written")
         let token = try sink.preCommit(Int(position))

@@ -28,27 +28,20 @@ struct SinkNotices {
             warning.level = .warning
             notices.append(warning)
         }
-        if let column = roundedColumn {
+        if let column = narrowedColumn {
             notices.append(
                 LeibrixError(
                     .streamConnector,
-                    "sink \"\(sink.name)\" rounds the numeric \"\(column)\" to 10 digits behind the point",
+                    "sink \"\(sink.name)\" stops at a value of \"\(column)\" that does not fit numeric(38, 10)",
                     hint: "Give the column a scale, as numeric(p, s).", sqlState: "00000"))
         }
         return notices
     }
 
-    /// A numeric without a scale, which connectors and most streams take as numeric(38, 10).
-    private var roundedColumn: String? {
-        guard sink.connector != nil, sink.meaning?.roundsNumerics != true else { return nil }
-        let written = host.state.withLock { $0.buffers[sink.readsFrom] }?.columns ?? []
-        if let column = written.first(where: { $0.type != $0.type.followed }) { return column.name }
-        for input in sink.tables where !sink.isExact {
-            let columns = host.tables?.catalog.table(input.tableID)?.columns ?? []
-            let read = columns.filter { column in input.columns.contains { $0.name == column.name } }
-            if let column = read.first(where: { $0.type != $0.type.followed }) { return column.name }
-        }
-        return nil
+    /// A numeric without a scale, for a target that needs one.
+    private var narrowedColumn: String? {
+        guard sink.connector != nil, !sink.writesAnyDigits else { return nil }
+        return host.state.withLock { $0.buffers[sink.readsFrom] }?.columns.first { $0.type != $0.type.followed }?.name
     }
 
     var selectsStar: Bool {

@@ -18,7 +18,7 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
     ]
 
     private var sink: any TransactionalSink
-    private let types: [DataType]
+    private let columns: SinkColumns
     private let path: String?
     private let configuration: StreamHostConfiguration
     private var ledger = SinkLedger() { didSet { published.withLock { [ledger] in $0 = ledger } } }
@@ -38,8 +38,8 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
     var origin: (spec: ConnectorSpec, context: ConnectorContext)?
     private let newOptions = Lock<[SpecOption]?>(nil)
 
-    init(_ sink: any TransactionalSink, types: [DataType], path: String?, _ configuration: StreamHostConfiguration) {
-        (self.sink, self.types, self.path, self.configuration) = (sink, types, path, configuration)
+    init(_ sink: any TransactionalSink, columns: SinkColumns, path: String?, _ configuration: StreamHostConfiguration) {
+        (self.sink, self.columns, self.path, self.configuration) = (sink, columns, path, configuration)
         (batching, key) = (sink.batching, sink.key)
         replacesRows = (sink as? any ReplacingSink)?.replacesRows ?? false
         followsSchema = (sink as? any ReplacingSink)?.followsSchema ?? false
@@ -191,7 +191,7 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
         let unwritten = entries.dropping(through: ledger.committed ?? .min, andThen: ledger.skippedRows)
         var rows = try sinkRows(unwritten)
         if let remaining = try input?.remainingRows(after: unwritten, key: sink.key) {
-            guard let batch = remaining.withDecimals(types) else { throw .notStreamed }
+            let batch: Batch = try columns.converted(remaining)
             rows.append(SinkRows(batch, weights: []) { [offset = ledger.epochOffset] _ in position + offset })
         }
         return rows
@@ -200,7 +200,7 @@ final class TransactionalWriter: SinkWriter, @unchecked Sendable {
     private func sinkRows(_ entries: [OutputEntry]) throws(LeibrixError) -> [SinkRows] {
         let offset = ledger.epochOffset
         return try entries.map { (entry) throws(LeibrixError) in
-            guard let batch = entry.batch.withDecimals(types) else { throw .notStreamed }
+            let batch: Batch = try columns.converted(entry.batch)
             return SinkRows(batch, weights: entry.weights) { entry.page.epoch(entry.rows.lowerBound + $0) + offset }
         }
     }

@@ -85,13 +85,23 @@ struct QueryInputs {
             object.meaning?.hasDuckDBAccessors = readsEvents
         }
         let columns = streams.flatMap { host.columns(of: $0.name) ?? [] }
-        let readsNumerics = columns.contains { $0.type == .numeric && words.contains($0.name) }
+        // A stored stream keeps its plan.
+        let isCurrent: Bool = object.meaning?.planVersion.isAtLeast(.sixth) == true
+        if isCurrent, object.kind != .view {
+            let lookups: [TableDefinition] = object.lookups.compactMap {
+                $0.table.flatMap { catalog.table(TableID($0)) }
+            }
+            try MirroredTextUse.refuse(in: serialized, over: followed + lookups)
+        }
+        let tableColumns: [TableColumn] = isCurrent ? followed.flatMap(\.columns) : []
+        let readsNumerics: Bool =
+            columns.contains { $0.type == .numeric && words.contains($0.name) }
+            || tableColumns.contains { $0.type != $0.type.followed && words.contains($0.name) }
         // Other streams take a range, an inet or a citext for the text that it is held as.
         let readsOwnTypes: Bool = columns.contains { column in
             guard case .alias(let name, .varchar) = column.type, column.type != .numeric else { return false }
             return !name.lowercased().hasPrefix("json") && words.contains(column.name)
         }
-        // A stored stream keeps its plan.
         let wasRounding: Bool = object.meaning?.roundsNumerics == true
         try follow(&object, words, isExact: isOfTables || readsNumerics || readsOwnTypes)
         // A lookup's server compares its keys itself, and is asked by the bare columns.
@@ -112,7 +122,7 @@ struct QueryInputs {
         _ = try host.explainUnmade(object)
         throw LeibrixError(
             .streamNotSupported, "this query cannot keep all digits of a numeric without a precision",
-            hint: "Declare the source's column as numeric(p, s), or cast it in a stream that this query reads.")
+            hint: "Declare the column as numeric(p, s), or cast it in a stream that this query reads.")
     }
 
     /// Whether the planner refuses a cast to numeric that only an exact stream can hold.

@@ -61,7 +61,9 @@ struct RandomExpressions {
         case (.double, 1...2):
             return call([.negate, .absolute, .floor, .ceil, .truncate, .squareRoot, .sign], 1, of: type)
         case (.double, 3): return .cast(part(.bigInt), type, isTry: false)
-        case (.double, _): return call([.add, .subtract, .multiply, .divide, .quotient], 2, of: type)
+        case (.double, _):
+            let checked: [ScalarFunction] = [.quotient, .checkedAdd, .checkedSubtract, .checkedMultiply]
+            return call([.add, .subtract, .multiply, .divide] + checked, 2, of: type)
         case (_, 1): return call([.not, .isNull, .isNotNull], 1, of: type)
         case (_, 2...3): return call([.and, .or], 2, of: type)
         case (_, 4...5): return call([.equal, .notEqual, .isDistinct, .isNotDistinct], 2, of: pick(Self.types))
