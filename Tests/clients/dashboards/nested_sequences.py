@@ -157,6 +157,9 @@ with Server(program, folder) as server:
         equal(visits.value(session, f"SELECT n FROM {few}, (SELECT 77 AS n) o, unnest(facts) WHERE label = 'x'"), 77)
         equal(visits.value(session, f"SELECT f.n + 10 AS n FROM {few}, unnest(facts) f WHERE n > 13"), 14)
         equal(len(session.execute(f"SELECT * FROM {few}, unnest(facts)").description), 9)
+        outer = f"SELECT sum((SELECT max({{}}) FROM unnest(facts) WHERE label = 'x')) FROM {few}, (SELECT 77 AS n) o"
+        equal(refusal(session, outer.format("n")).sqlstate, "42702")
+        equal(visits.value(session, outer.format("unnest.n + 0 * id")), 4)
         for name in "missing", '"(device).family"':
             equal(refusal(session, f"SELECT {name} FROM plain, unnest(facts)").sqlstate, "42703")
 

@@ -12,6 +12,8 @@ extension EngineWriter {
         guard names.count == 1 else { return applied(path(names), values, clauses) }
         if EngineWords.ofRelations.contains(function), case .string(let relation)? = arguments.first?.kind { values[0] = "\(session: .relation(relation))" }
         if let asked = sessionCall(function, arguments, values) { return asked }
+        // The engine's function of this name takes only addresses.
+        if function == "text", values.count == 1, clauses == nil { return "CAST(\(values[0]) AS text)" }
         if let list = EngineWords.sets[function] { return "unnest(\(sql: list)(\(values)))" }
         guard let clauses else { return "\(name(EngineWords.renamed[function] ?? function))(\(values))" }
         if clauses.isOfWords, function == "overlaps" { return "((\(Array(values.prefix(2)))) OVERLAPS (\(Array(values.dropFirst(2)))))" }

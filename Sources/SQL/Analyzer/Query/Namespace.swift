@@ -44,6 +44,13 @@ package struct Namespace: Sendable {
 
     func isTable(_ relation: UInt32) -> Bool { catalog.table(TableID(rawValue: relation)) != nil }
 
+    /// One that is computed in the reader's session.
+    func plainView(_ schema: String, _ name: String) -> ViewDefinition? {
+        catalog.lookup(schema: schema, name: name).flatMap { catalog.view($0.id) }.flatMap {
+            $0.isMaterialized || $0.partition != nil ? nil : $0
+        }
+    }
+
     private func defined(_ schema: String, _ name: String) -> [AnalyzedColumn]? {
         guard let id = catalog.lookup(schema: schema, name: name)?.id else { return nil }
         if let table = catalog.table(id) {
@@ -103,7 +110,7 @@ package struct Namespace: Sendable {
             names: given.map { $0.name ?? "" })
     }
 
-    private func type(written name: String) -> UInt32? {
+    func type(written name: String) -> UInt32? {
         guard case .query(let query)? = StatementSyntax("VALUES (NULL::\(name))"), case .cast(_, let syntax)? = query.plainRows?.first?.first?.kind else { return nil }
         return type(syntax)?.oid
     }

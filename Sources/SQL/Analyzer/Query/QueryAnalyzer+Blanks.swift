@@ -7,43 +7,71 @@ internal import Catalog
 internal import SQLSyntax
 
 extension QueryAnalyzer {
-    /// The first operand is compared with each of the others. With `hasArray` the last is an array, and its value
-    /// stands for an element.
+    /// How the operands after the first are written.
+    enum ComparedOperands {
+        case values
+        /// The items of IN, of which several that are no columns get the first operand's type.
+        case list
+        /// An array, whose value stands for an element.
+        case array
+    }
+
+    /// The first operand is compared with each of the others.
     mutating func ignoreBlanks(
-        _ operands: [ExpressionSyntax], _ values: [Typed], at position: Int, hasArray: Bool = false
+        _ operands: [ExpressionSyntax], _ values: [Typed], at position: Int, as others: ComparedOperands = .values
     ) {
+        let hasArray: Bool = others == .array
         if values.dropFirst().contains(where: { mixesCitext(values[0].type, $0.type) }) {
             compareCitextAsText(values, at: operands.map(\.castPosition), hasArray: hasArray)
         }
         func isChar(_ value: Typed) -> Bool { value.type?.oid == PostgresOID.bpchar }
-        guard position >= 0,
-            let char = isChar(values[0]) || values.dropFirst().allSatisfy(isChar) ? values.first(where: isChar) : nil
+        guard position >= 0, isChar(values[0]) || values.dropFirst().allSatisfy(isChar),
+            let char = values.firstIndex(where: isChar)
         else { return }
-        // The engine knows a table's char(n), and trims a parameter beside it without losing the index.
-        let isOfTable = char.origin.map { namespace.isTable($0.relation) } ?? false
-        let places = operands.indices.filter { place in
-            switch operands[place].kind {
-            case .string(let text): hasArray && place > 0 ? text.utf8.contains(0x20) : text.utf8.last == 0x20
-            // A client's varchar is not told apart from its text.
-            case .parameter:
-                !isOfTable
-                    && values[place].type.map { rules.category($0.oid) == "S" || $0.oid == PostgresOID.unknown } ?? true
-            case .cast where isChar(values[place]): (values[place].type?.modifier ?? -1) < 0
-            case .other: false
-            default: values[place].type?.oid == PostgresOID.varchar
-            }
+        var texts: [Int] = operands.indices.filter { Self.mayEndWithBlanks(operands[$0], values[$0]) }
+        var places: Set<Int> = []
+        if others == .list, char == 0, values.dropFirst().count(where: { $0.reference == nil }) > 1 {
+            (places, texts) = (Set(texts), [])
         }
-        // The engine would trim a constant of type text beside a table's column too.
-        if isOfTable, let reference = char.reference, zip(operands, values).contains(where: Self.isTextWithBlanks) {
-            require(.cast("text"), at: reference)
+        // The engine knows a table's char(n), and trims any constant or parameter beside it without losing the index.
+        // Those of type text must keep their blanks.
+        var isTrimmedByEngine: Bool = values[char].origin.map { namespace.isTable($0.relation) } ?? false
+        if !texts.isEmpty, !hasArray, isTrimmedByEngine || values[char].origin == nil,
+            writeCast(to: Self.untrimmedType, at: operands[char].castPosition)
+        {
+            isTrimmedByEngine = false
         }
-        if !places.isEmpty { require(.trimmed(operands: Set(places)), at: position) }
+        for place in operands.indices {
+            let isArray: Bool = hasArray && place > 0
+            let isTrimmed: Bool =
+                switch operands[place].kind {
+                case .string(let text): isArray ? text.utf8.contains(0x20) : text.utf8.last == 0x20
+                // A client's varchar is not told apart from its text.
+                case .parameter:
+                    (isArray || !isTrimmedByEngine)
+                        && values[place].type.map { rules.category($0.oid) == "S" || $0.oid == PostgresOID.unknown }
+                            ?? true
+                case .cast where isChar(values[place]): (values[place].type?.modifier ?? -1) < 0
+                case .other: false
+                default: values[place].type?.oid == PostgresOID.varchar
+                }
+            if isTrimmed { places.insert(place) }
+        }
+        if !places.isEmpty { require(.trimmed(operands: places), at: position) }
     }
 
-    private static func isTextWithBlanks(_ operand: ExpressionSyntax, _ value: Typed) -> Bool {
-        guard case .cast(let inner, _) = operand.kind, case .string(let text) = inner.kind else { return false }
-        return value.type?.oid == PostgresOID.text && text.utf8.last == 0x20
+    /// Whether it is a computed value of type text, other than a constant without trailing blanks.
+    private static func mayEndWithBlanks(_ operand: ExpressionSyntax, _ value: Typed) -> Bool {
+        guard value.type?.oid == PostgresOID.text else { return false }
+        switch operand.kind {
+        case .column, .parameter, .string, .other: return false
+        case .cast(let inner, _): return if case .string(let text) = inner.kind { text.utf8.last == 0x20 } else { true }
+        default: return true
+        }
     }
+
+    /// A char(n) that is cast to it no longer has the engine trim what it is compared with.
+    package static let untrimmedType: String = "varchar"
 
     /// A cast to it removes trailing blanks, and nothing else.
     static let trimmingType: String = "lbx_char(\(AnalysisLimits.lengthMax))"

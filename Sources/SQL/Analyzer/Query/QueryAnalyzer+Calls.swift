@@ -24,6 +24,10 @@ extension QueryAnalyzer {
             refuseStyledText(of: operands)
         }
         let found = overload(name, operands)
+        // The engine would take a parameter there for a tsquery.
+        if name == "@@", operands[0].type?.oid == PostgresOID.jsonb, let position = operands.last?.parameter {
+            _ = writeCast(to: "jsonpath", at: position)
+        }
         return Typed(oid: isComparison ? PostgresOID.bool : found?.actual.result)
     }
 
@@ -53,7 +57,11 @@ extension QueryAnalyzer {
         }
         let name = names.last ?? ""
         pad(argumentsOf: name, values, clauses, at: position)
-        if ["concat", "concat_ws", "format", "array_to_string"].contains(name) { refuseStyledText(of: values) }
+        checkStyles(ofCall: name, values)
+        if name == "text", values.count == 1, values[0].untyped != nil {
+            coerce(values[0], to: PostgresOID.text)
+            return Typed(oid: PostgresOID.text, .own(name))
+        }
         if name == "set_config" || name == "current_setting" { notePlaced(values) }
         let candidates = clauses?.isVariadic == true ? [] : signatures(names).compactMap { $0.taking(values.count, named: clauses?.names ?? []) }
         guard let types = Self.types(values), let found = rules.choose(candidates, types).overload else {

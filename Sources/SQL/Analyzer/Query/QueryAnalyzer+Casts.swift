@@ -1,4 +1,5 @@
 // Casts that the engine would carry out otherwise than PostgreSQL.
+internal import Base
 internal import Catalog
 internal import Columnar
 internal import SQLSyntax
@@ -11,9 +12,17 @@ extension QueryAnalyzer {
         "float4": "extra_float_digits", "float8": "extra_float_digits",
     ]
 
+    private static let textMakers: Set<String> = [
+        "concat", "concat_ws", "format", "array_to_string", "text", "quote_literal", "quote_nullable",
+    ]
+
     mutating func check(cast operand: ExpressionSyntax, _ value: Typed, to syntax: TypeSyntax, _ type: SQLType?) {
         guard let type else { return }
         if rules.category(type.oid) == "S" { refuseStyledText(of: [value]) }
+        // The engine checks the range of an oid only where it knows what is cast.
+        if type.oid == PostgresType["oid"]?.oid, case .parameter? = value.untyped {
+            _ = writeCast(to: "int8", at: operand.position)
+        }
         if case .row(let items) = operand.kind, let fields = rules.fields(of: type.oid) { cut(items, to: fields) }
         // The engine's BIT has any length, and the grammar's has one bit.
         guard syntax.names.last == "bit", syntax.dimensions == 0, syntax.modifiers.first?.position == -1,
@@ -29,10 +38,40 @@ extension QueryAnalyzer {
             guard let name = PostgresType[rules.element(of: type.oid) ?? type.oid]?.name,
                 let setting = Self.styleSettings[name], namespace.changedStyles.contains(setting)
             else { continue }
-            refuse(
-                "a value of type \(name) cannot be converted to text under this session's \(setting)",
+            styleRefusal = LeibrixError(
+                .notSupported, "a value of type \(name) cannot be converted to text under this session's \(setting)",
                 hint: "Select the value itself, format it with to_char or encode, or RESET \(setting).")
+            analysis.refusal = analysis.refusal ?? styleRefusal
         }
+    }
+
+    /// For a call of a function that makes text of its arguments, or in its body.
+    mutating func checkStyles(ofCall name: String, _ arguments: [Typed]) {
+        guard !namespace.changedStyles.isEmpty else { return }
+        if Self.textMakers.contains(name) { refuseStyledText(of: arguments) }
+        // One that runs statements has each of them analyzed.
+        for function in functions[name] ?? [] where !function.runsStatements {
+            let types: [SQLType?] = function.arguments.map { namespace.type(written: $0.type).map { SQLType($0) } }
+            let named: [AnalyzedColumn] = zip(function.arguments, types).map { AnalyzedColumn(name: $0.name, type: $1) }
+            checkStyles(
+                in: function.body, of: function.id, Scope().adding(Sources(name: name, columns: named)),
+                given: Dictionary(uniqueKeysWithValues: zip(1..., types)))
+        }
+    }
+
+    mutating func checkStyles(ofRelation name: String, in schema: String) {
+        guard !namespace.changedStyles.isEmpty, let view = namespace.plainView(schema, name) else { return }
+        checkStyles(in: view.definition, of: view.id, Scope(), given: [:])
+    }
+
+    /// The engine expands views and functions itself, so their texts are analyzed only for this.
+    private mutating func checkStyles(in sql: String, of id: TableID, _ scope: Scope, given: [Int: SQLType?]) {
+        guard analysis.refusal == nil, checkedDefinitions.insert(id).inserted else { return }
+        var inner = QueryAnalyzer(namespace: namespace, rules: rules, isPostgres: isPostgres, given: given)
+        inner.checkedDefinitions = checkedDefinitions
+        _ = inner.values(of: StatementSyntax(sql), scope)
+        checkedDefinitions = inner.checkedDefinitions
+        if let refusal = inner.styleRefusal { (analysis.refusal, styleRefusal) = (refusal, refusal) }
     }
 
     /// The engine's composite type does not know the lengths of its fields.

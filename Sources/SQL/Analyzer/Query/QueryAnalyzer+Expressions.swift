@@ -116,7 +116,7 @@ extension QueryAnalyzer {
             let (value, array) = (expression(left, scope), expression(right, scope))
             let element = array.untyped == nil ? array.type.flatMap { rules.element(of: $0.oid) } : PostgresOID.unknown
             if Self.comparisons.contains(name) {
-                ignoreBlanks([left, right], [value, Typed(oid: element)], at: position, hasArray: true)
+                ignoreBlanks([left, right], [value, Typed(oid: element)], at: position, as: .array)
                 notePlaced(compared: [value, array.openParameters.isEmpty ? Typed(oid: element) : array], by: name)
             }
             if Self.matches.contains(name) { pad([value], at: position) }
@@ -132,7 +132,7 @@ extension QueryAnalyzer {
             let value = expression(left, scope)
             if Self.needNoCasts(others, beside: value.type) { return }
             let values = [value] + expressions(others, scope)
-            ignoreBlanks([left] + others, values, at: position)
+            ignoreBlanks([left] + others, values, at: position, as: .list)
             notePlaced(compared: values, by: "=")
             let hasCommonType = others.count > 1 && values[0].fields == nil && unify(values, writing: .none) != nil
             for other in values.dropFirst() where !hasCommonType || other.isRounded(beside: values[0]) { _ = operation("=", [values[0], other]) }
@@ -268,7 +268,9 @@ extension QueryAnalyzer {
         case .compared(let left, _, _):
             let value = expression(left, scope)
             if let column = columns?.first {
-                let item = query.onlyItem ?? ExpressionSyntax(kind: .other)
+                var item = query.onlyItem ?? ExpressionSyntax(kind: .other)
+                // A literal there is a text, and keeps its blanks.
+                if case .string = item.kind { item.kind = .other }
                 ignoreBlanks([left, item], [value, Typed(column)], at: position)
             }
             for (own, other) in zip(value.fields ?? [value], columns ?? []) { _ = operation("=", [own, Typed(other)]) }

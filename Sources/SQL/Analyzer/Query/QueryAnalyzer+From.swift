@@ -18,6 +18,7 @@ extension QueryAnalyzer {
             let isTwin = syntax.position >= 0 && !outer.commonNames.contains(syntax.name)
             let found = common == nil || isTwin ? namespace.relation(schema: syntax.schema, name: syntax.name) : nil
             if common != nil, let found { require(.twin([found.schema, syntax.name]), at: syntax.position) }
+            if let found { checkStyles(ofRelation: syntax.name, in: found.schema) }
             columns = found?.columns ?? common ?? nil
             if item.alias == nil { return Sources(schema: found?.schema, name: syntax.name, columns: columns) }
         case .query(let syntax, let isLateral):

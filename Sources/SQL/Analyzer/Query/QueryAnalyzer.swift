@@ -21,6 +21,10 @@ package struct QueryAnalyzer {
     private var work = 0
     /// By position, the values of each CASE, `coalesce` and the like that is a char(n) of no one length.
     var unpaddedChoices: [Int: [Typed]] = [:]
+    /// Why a value cannot be converted to text under the session's styles.
+    var styleRefusal: LeibrixError?
+    /// The views and functions whose texts have been searched for such conversions.
+    var checkedDefinitions: Set<TableID> = []
 
     package static func analyze(_ statement: StatementSyntax, in namespace: Namespace, parameters: [Int: SQLType?] = [:], isPostgres: Bool = true) -> Analysis {
         var analyzer = QueryAnalyzer(namespace: namespace, rules: namespace.rules, isPostgres: isPostgres, given: parameters)

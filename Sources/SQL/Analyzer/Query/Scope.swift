@@ -126,6 +126,15 @@ struct Scope {
         return isNoColumn ? nearest[0].name : nil
     }
 
+    /// The nearest unnest whose field of this name would come before a column of a query around it.
+    func element(hidingOuter name: String) -> String? {
+        guard let depth = levels.lastIndex(where: { $0.relations.contains(where: \.offersFields) }),
+            levels[depth...].allSatisfy({ $0.columns.places(of: name, \.name).isEmpty }),
+            levels[..<depth].contains(where: { !$0.columns.places(of: name, \.name).isEmpty })
+        else { return nil }
+        return levels[depth].relations.first(where: \.offersFields)?.name
+    }
+
     /// Whether a name by itself is no column for certain.
     func lacks(_ name: String) -> Bool { levels.allSatisfy { !$0.isOpen && $0.columns.places(of: name, \.name).isEmpty } }
 

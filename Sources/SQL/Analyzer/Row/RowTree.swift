@@ -81,7 +81,13 @@ struct RowTree {
         if case .cast(let type)? = meanings[syntax.position], type.hasPrefix("lbx_") || type.hasPrefix("text") {
             return nil
         }
-        let kind = syntax.trimmed(by: meanings).kind
+        var kind = syntax.trimmed(by: meanings).kind
+        // A point plan leaves parameters with trailing blanks to the engine.
+        if case .quantified(_, _, let array, _) = syntax.kind, case .parameter = array.kind,
+            meanings[syntax.position] == .trimmed(operands: [1])
+        {
+            kind = syntax.kind
+        }
         return (operand(kind) ?? predicate(kind) ?? computation(kind)).map { Expression($0) }
     }
 

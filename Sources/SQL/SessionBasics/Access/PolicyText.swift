@@ -7,9 +7,11 @@
 //
 // The inner query has exactly the columns that the condition was written for. So a name can neither fall through to the
 // dataset's column when a column goes, nor be captured by a column that is added.
+internal import Analyzer
 internal import Base
 package import Catalog
 internal import ColumnBinding
+internal import Columnar
 internal import SQLSyntax
 
 package struct PolicyText {
@@ -36,7 +38,28 @@ package struct PolicyText {
     /// With a missing dependency, a condition that cannot be planned: its readers get an error, and never rows.
     package func enforced(named name: String, _ directory: DatasetDirectory) -> String {
         if let lost = loss(in: directory) { return Self.failure(of: name, lacking: lost) }
-        return (try? translated(forEngine: true, directory)) ?? "false"
+        guard let sql = try? translated(forEngine: true, directory) else { return "false" }
+        return withCasts(sql, directory) ?? Self.failure(of: name, lacking: "a cast beside its citext")
+    }
+
+    /// See `PolicyCasts`. Sessions ask whenever a setting changes, so only conditions over such types are analyzed.
+    private func withCasts(_ sql: String, _ directory: DatasetDirectory) -> String? {
+        let tables: [TableDefinition] =
+            (dependencies.compactMap(\.id) + [catalog.lookup(schema: dataset.schema, name: dataset.name)?.id])
+            .compactMap { $0.flatMap(catalog.asTable) }
+        let datasets: [DatasetRecord] = ([dataset] + dependencies.map(\.path)).compactMap {
+            directory.dataset(schema: $0.schema, name: $0.name)
+        }
+        let types: [DataType] =
+            tables.flatMap { $0.columns.map(\.type) } + datasets.flatMap { $0.knownColumns.map(\.type) }
+        let hasPadding: Bool = tables.contains { $0.columns.contains { $0.declared?.oid == PostgresOID.bpchar } }
+        guard hasPadding || types.contains(.citext) || types.contains(.list(.citext)) else { return sql }
+        let namespace = Namespace(catalog, searchPath: [TableCatalog.publicSchema]) { schema, name in
+            directory.dataset(schema: schema, name: name)?.knownColumns.map {
+                AnalyzedColumn(name: $0.name, type: SQLType($0.type))
+            }
+        }
+        return PolicyCasts.written(into: sql, on: dataset, namespace)
     }
 
     /// The first thing that the condition lacks, in words.

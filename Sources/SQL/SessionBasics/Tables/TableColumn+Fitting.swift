@@ -127,3 +127,14 @@ extension DataType {
         return .decimal(digits, width: width, scale: scale)
     }
 }
+
+extension Value {
+    /// Of a text, or an element of a list.
+    package var endsWithBlank: Bool {
+        switch self {
+        case .string(let text): text.utf8.last == 0x20
+        case .list(let items): items.contains(where: \.endsWithBlank)
+        default: false
+        }
+    }
+}

@@ -103,9 +103,7 @@ package struct ChangeHandler: StatementWork {
             let outcome = try await updateConflicting(skipped, conflict, plan, parameters, run, &result, control)
             guard outcome == .done else { return Attempt(outcome, result) }
         }
-        if result.rows > 1 {
-            try UnorderedCalls.refuse(in: plan.statement, plan.parsed.text, plan.table, context.tableCatalog)
-        }
+        try UnorderedCalls.refuse(in: plan, rows: Int(result.rows), context.tableCatalog)
         if let returning = plan.returningPlan { result.returned = try await returned(result, returning, plan, parameters, control) }
         if settles {
             let outcome = try await ConstraintChecks(context).settle(result.keys, plan.table, tables, control)

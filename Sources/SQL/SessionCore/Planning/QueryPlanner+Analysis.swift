@@ -11,7 +11,8 @@ extension QueryPlanner {
     /// If that fails, it is planned without the optional casts. Valid statements need this: a cast or a qualified
     /// name can keep the engine from matching an expression with its GROUP BY key (grouped_keys.slt).
     package func analyzing<T>(
-        _ parsed: ParsedQuery, _ range: Range<Int>? = nil, _ types: [DataType?], _ plan: (ParsedQuery) async throws(LeibrixError) -> T
+        _ parsed: ParsedQuery, _ range: Range<Int>? = nil, _ types: [DataType?],
+        _ plan: (ParsedQuery) async throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
         try await context.awaitingNewColumns(for: parsed) { () async throws(LeibrixError) in
             try await planWithAnalysis(parsed, range, types, plan)
@@ -33,19 +34,30 @@ extension QueryPlanner {
             text.notes.labelsItems = meanings.count >= analysis.meanings.count
             return text
         }
+        func planWithFields(_ more: [Int: TokenMeaning] = [:]) async -> T? {
+            let meanings = analysis.meanings.merging(analysis.unknownNamesAsFields) { own, _ in own }.merging(more) {
+                $1
+            }
+            return try? await plan(ParsedQuery(parsed, text(meanings), analysis: analysis))
+        }
+        // Only the engine knows the fields.
+        for (position, element) in analysis.outerNamesAsFields {
+            guard await planWithFields([position: .column(of: element)]) != nil else { continue }
+            throw .ambiguousField(of: element, in: parsed.text, at: position + (range?.lowerBound ?? 0))
+        }
         do throws(LeibrixError) {
             return try await plan(ParsedQuery(parsed, text(analysis.meanings), analysis: analysis))
         } catch {
             // Only now, so that a name which the engine finds as it is written keeps its meaning.
-            if error.sqlState.hasPrefix("42"), !analysis.elementFields.isEmpty {
-                let meanings = analysis.meanings.merging(analysis.elementFields) { own, _ in own }
-                if let planned = try? await plan(ParsedQuery(parsed, text(meanings), analysis: analysis)) {
-                    return planned
-                }
+            if error.sqlState.hasPrefix("42"), !analysis.elementFields.isEmpty, let planned = await planWithFields() {
+                return planned
             }
-            guard error.isOfMeaning, analysis.meanings.count > analysis.required.count || !analysis.wantedTypes.isEmpty else { throw error }
+            guard error.isOfMeaning, analysis.meanings.count > analysis.required.count || !analysis.wantedTypes.isEmpty
+            else { throw error }
             return try await plan(
-                ParsedQuery(parsed, text(analysis.meanings.filter { analysis.required.contains($0.key) }), analysis: Analysis(columns: analysis.columns)))
+                ParsedQuery(
+                    parsed, text(analysis.meanings.filter { analysis.required.contains($0.key) }),
+                    analysis: Analysis(columns: analysis.columns)))
         }
     }
 
@@ -94,15 +106,20 @@ extension QueryPlanner {
     package var namespace: Namespace { namespace(context.searchSchemas) }
 
     package func namespace(_ searchPath: [String]) -> Namespace {
-        Namespace(context.tableCatalog, searchPath: searchPath) { [numbers = context.server.relationNumbers] schema, name in
+        Namespace(context.tableCatalog, searchPath: searchPath) {
+            [numbers = context.server.relationNumbers] schema, name in
             numbers(schema, name).map { relation in
                 relation.columns.enumerated().map { place, column in
-                    AnalyzedColumn(column.name, SQLType(column.type.oid, modifier: column.type.modifier), of: relation.oid, at: place, isDeclared: column.isDeclared)
+                    AnalyzedColumn(
+                        column.name, SQLType(column.type.oid, modifier: column.type.modifier), of: relation.oid,
+                        at: place, isDeclared: column.isDeclared)
                 }
             }
         }
     }
 
     /// Whether the text has names that only the engine knows relations and columns by.
-    private func namesTwins(_ parsed: ParsedQuery) -> Bool { !context.tableCatalog.twins.isEmpty && TwinNames.shown(parsed.sql) != parsed.sql }
+    private func namesTwins(_ parsed: ParsedQuery) -> Bool {
+        !context.tableCatalog.twins.isEmpty && TwinNames.shown(parsed.sql) != parsed.sql
+    }
 }

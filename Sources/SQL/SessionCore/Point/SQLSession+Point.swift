@@ -223,7 +223,3 @@ extension PointStatement {
         return scalars.count == parameters.count ? scalars : nil
     }
 }
-
-extension Value {
-    fileprivate var endsWithBlank: Bool { if case .string(let text) = self { text.utf8.last == 0x20 } else { false } }
-}

@@ -1,26 +1,32 @@
 // In PostgreSQL a VOLATILE function sees the rows that its statement has written so far. `RowByRowChange` gives that to
 // the values of new rows. In a condition, a WITH query or DO UPDATE all calls are made before the first write, so such
-// a statement may write only one row.
+// a statement may write only if no other row comes after its one.
+internal import Analyzer
 internal import Base
 internal import Catalog
 internal import SQLSyntax
 internal import SessionCore
 
 enum UnorderedCalls {
-    /// Throws if the statement, which has written several rows, has such a call of a function that reads its table.
-    static func refuse(in change: ChangeStatement, _ text: SQLText, _ table: TableDefinition, _ catalog: TableCatalog)
-        throws(LeibrixError)
-    {
-        guard !catalog.functions.isEmpty else { return }
+    /// Throws if the statement, which has written `rows`, has such a call of a function that reads its table.
+    static func refuse(in plan: ChangePlan, rows: Int, _ catalog: TableCatalog) throws(LeibrixError) {
+        guard rows > 0, !catalog.functions.isEmpty else { return }
+        let (change, text, table): (ChangeStatement, SQLText, TableDefinition) = (
+            plan.statement, plan.parsed.text, plan.table
+        )
         let called = Set(
             ranges(change, text).flatMap { text.tokens(in: $0) }.filter {
                 $0.isName && text.token(at: text.firstToken(from: $0.start) + 1).kind == .leftParen
             }.compactMap(text.name))
-        guard let reader = RowDependence.readers(of: table, among: called, catalog).first else { return }
+        guard !called.isEmpty, let reader = RowDependence.readers(of: table, among: called, catalog).first else {
+            return
+        }
+        let keys: [[String]] = table.keys.map { table.columnNames($0.columns) }
+        if rows == 1, StatementSyntax(plan.parsed.sql)?.hasOneCandidateRow(keys: keys) == true { return }
         throw LeibrixError(
             .notSupported,
             "the VOLATILE function \(reader.name)() reads \"\(table.name)\", and would not see this statement's rows",
-            hint: "Declare it STABLE if it need not see them. Otherwise change one row in each statement.")
+            hint: "Declare it STABLE if it need not see them. Otherwise change one row, by its key.")
     }
 
     private static func ranges(_ change: ChangeStatement, _ text: SQLText) -> [Range<Int>] {
