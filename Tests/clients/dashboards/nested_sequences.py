@@ -159,7 +159,8 @@ with Server(program, folder) as server:
         equal(len(session.execute(f"SELECT * FROM {few}, unnest(facts)").description), 9)
         outer = f"SELECT sum((SELECT max({{}}) FROM unnest(facts) WHERE label = 'x')) FROM {few}, (SELECT 77 AS n) o"
         equal(refusal(session, outer.format("n")).sqlstate, "42702")
-        equal(visits.value(session, outer.format("unnest.n + 0 * id")), 4)
+        equal(visits.value(session, outer.format("unnest.n + 0 * id")),
+              visits.value(session, f"SELECT sum(f.n) FROM {few}, unnest(facts) l(f) WHERE f.label = 'x'"))
         for name in "missing", '"(device).family"':
             equal(refusal(session, f"SELECT {name} FROM plain, unnest(facts)").sqlstate, "42703")
 

@@ -89,6 +89,7 @@ def refusals():
     """writes and what is outside the subset are refused, and the connection goes on"""
     server.execute("""CREATE VIEW other.beyond AS SELECT CASE i WHEN 9000 THEN 'NaN' ELSE 1::float8 END AS f,
         date 'infinity' AS d, timestamp '0044-03-15 BC' AS ts FROM range(20000) t(i)""")
+    equal(rows("SELECT LOWER(CAST(f AS CHAR)), CAST(d AS CHAR) FROM other.beyond WHERE f > 1"), [("nan", "infinity")])
     for number, statements in {
         "1290": ["DELETE FROM kinds", "CREATE TABLE t (a int)", "/*!50000 DROP TABLE child */"],
         "1235": ["SELECT nextval('s')", "SELECT @a", "SET NAMES latin1", "SET sql_mode = 'ANSI'", "SELECT x'41'"],
@@ -101,7 +102,6 @@ def refusals():
     }.items():
         for sql in statements:
             refused(number, rows, sql)
-    equal(rows("SELECT LOWER(CAST(f AS CHAR)), CAST(d AS CHAR) FROM other.beyond WHERE f > 1"), [("nan", "infinity")])
     server.execute("DROP VIEW other.beyond")
     equal(rows("SHOW WARNINGS")[0][:2], ("Error", 1105))
     equal(rows("SELECT COUNT(*) FROM kinds"), [(2,)])
