@@ -15,6 +15,12 @@ package struct Step: Sendable {
     var awaitsLoad: Bool = false
 }
 
+extension Step {
+    init(loadOf key: DefinitionKey) {
+        self.init(key: key, title: "dataset \(key)", statements: ["REFRESH DATASET \(key.sql)"], awaitsLoad: true)
+    }
+}
+
 package struct StepBatch: Sendable {
     package let isTransaction: Bool
     package let steps: [Step]
@@ -179,9 +185,7 @@ extension ChangeGraph {
     }
 
     private func step(_ node: Node) -> Step? {
-        if case .load(let key) = node {
-            return Step(key: key, title: "dataset \(key)", statements: ["REFRESH DATASET \(key.sql)"], awaitsLoad: true)
-        }
+        if case .load(let key) = node { return Step(loadOf: key) }
         guard case .step(let key, let stage) = node, let change = changes[key], key.family != .tenant else {
             return nil
         }

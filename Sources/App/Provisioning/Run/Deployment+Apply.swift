@@ -16,8 +16,13 @@ extension Deployment {
         for planned in plans where !planned.plan.changes.isEmpty {
             try run(planned)
             guard !planned.isDropped else { continue }
-            // One REVOKE may have taken more than it named, so a second plan can have grants left.
             var rest: Planned = try replan(planned.plan.tenant, options)
+            // A view may not be comparable before its new dataset has loaded.
+            if rest.plan.changes.contains(where: { $0.new?.kind == .view }) {
+                try awaitLoads(of: planned)
+                rest = try replan(planned.plan.tenant, options)
+            }
+            // One REVOKE may have taken more than it named, so a second plan can have grants left.
             if !rest.plan.changes.isEmpty, rest.plan.changes.allSatisfy({ $0.verb == .change && !$0.removes }) {
                 try run(rest)
                 rest = try replan(planned.plan.tenant, options)
@@ -26,6 +31,14 @@ extension Deployment {
             throw LeibrixError(
                 .objectInUse, "\(left.title) of tenant \(rest.plan.tenant) still differs from the files",
                 hint: "Somebody may have changed it meanwhile. Compare its file with what leibrix export writes.")
+        }
+    }
+
+    private func awaitLoads(of planned: Planned) throws(LeibrixError) {
+        try withSession(of: planned.plan.tenant) { (session) throws(LeibrixError) in
+            for change in planned.plan.changes where change.new?.kind == .dataset {
+                try run(Step(loadOf: change.key), of: planned, in: session)
+            }
         }
     }
 
