@@ -2,7 +2,6 @@
 package struct LearningItem: Hashable, Sendable {
     package enum Kind: String, Sendable {
         case warmUp = "warm-up"
-        case keyDomain = "key domain"
         case storedSubquery = "stored subquery"
         case rollup
         case rollupAdvice = "rollup advice"

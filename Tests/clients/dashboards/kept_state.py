@@ -101,6 +101,15 @@ with Server(program, f"{folder}/server") as server:
             equal((sql, len({admin.execute(sql, [given]).fetchone() for _ in range(3)})), (sql, 3))
 
     @checked
+    def clock_in_rows():
+        """a row's text that names the clock is refused, since its result could be cached"""
+        for name in RELATIONS:
+            for word, kind in ("now", "timestamptz"), ("now", "timestamp"), ("today", "date"):
+                sql = f"SELECT max((CASE WHEN id = 7 THEN '{word}' ELSE '2024-01-02' END)::{kind}) FROM {name}"
+                equal((sql, refusal(admin, sql).sqlstate), (sql, "0A000"))
+                equal(value(admin, sql + " WHERE id <> 7").year, 2024)
+
+    @checked
     def expiry():
         """a pass that has ended gives no rows"""
         policy("shop IN (SELECT shop FROM passes WHERE shop = current_shop() AND ends_at > now() AND random() < 2)")

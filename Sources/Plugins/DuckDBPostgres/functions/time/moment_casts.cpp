@@ -13,6 +13,7 @@
 #include "duckdb/planner/expression/bound_cast_expression.hpp"
 #include "duckdb/planner/expression/bound_constant_expression.hpp"
 #include "duckdb/planner/logical_operator_visitor.hpp"
+#include "duckdb/planner/operator/logical_get.hpp"
 #include "duckdb/transaction/meta_transaction.hpp"
 
 namespace lbx {
@@ -56,12 +57,17 @@ struct MomentCast final : public BoundCastData {
 	unique_ptr<BoundCastData> Copy() const override {
 		auto copy = make_uniq<MomentCast>(inner.Copy(), kind, order, context);
 		copy->follows_date_style = follows_date_style;
+		copy->reads_rows = reads_rows;
 		return std::move(copy);
 	}
 
 	// The text as the engine reads it; as it is where neither knows it.
 	string Plain(std::string_view text) const {
 		auto word = kind == MomentKind::TIME || kind == MomentKind::TIME_TZ ? string() : MomentWord(text);
+		if (reads_rows && !word.empty()) {
+			Fail("LBX-0002", "0A000",
+			     "the text \"" + word + "\" of a row cannot be cast to a time\nUse CASE with now() or current_date.");
+		}
 		auto now = word.empty() || !context ? string() : Now(*context);
 		if (!now.empty()) {
 			auto date = Date::FromString(now.substr(0, 10));
@@ -82,6 +88,8 @@ struct MomentCast final : public BoundCastData {
 	const lbx_day_order order;
 	// False in DuckDB's dialect, where its own reading comes first.
 	bool follows_date_style = true;
+	// What is computed from stored rows is cached by their versions, so it must not depend on the clock.
+	bool reads_rows = false;
 	// Of the connection whose plan this is part of.
 	ClientContext *const context;
 };
@@ -170,13 +178,19 @@ bool CastToTimeOfDay(Vector &source, Vector &result, idx_t count, CastParameters
 	return true;
 }
 
+bool ScansStoredRows(LogicalOperator &op) {
+	return (op.type == LogicalOperatorType::LOGICAL_GET && op.Cast<LogicalGet>().function.name == "lbx_scan") ||
+	       std::any_of(op.children.begin(), op.children.end(), [](auto &child) { return ScansStoredRows(*child); });
+}
+
 // Casts to times and timestamps with a zone are an extension's, and cannot be registered again: they are wrapped where they stand in a plan.
 class ZonedCasts final : public LogicalOperatorVisitor {
 public:
-	explicit ZonedCasts(ClientContext &context) : context(context) {}
+	ZonedCasts(ClientContext &context, bool has_stored_rows) : context(context), has_stored_rows(has_stored_rows) {}
 
 	unique_ptr<Expression> VisitReplace(BoundCastExpression &cast, unique_ptr<Expression> *) override {
 		auto type = cast.return_type.id();
+		NoteRows(cast);
 		if (cast.bound_cast.function == CastMoment && !DialectState::Of(context)->IsPostgres(context)) {
 			cast.bound_cast.cast_data->Cast<MomentCast>().follows_date_style = false;
 		}
@@ -211,11 +225,18 @@ public:
 		if (type == LogicalTypeId::TIMESTAMP_TZ || type == LogicalTypeId::TIME_TZ) {
 			auto kind = is_moment ? MomentKind::TIMESTAMP_TZ : MomentKind::TIME_TZ;
 			cast.bound_cast = BoundCastInfo(CastSpelled, make_uniq<MomentCast>(std::move(cast.bound_cast), kind, DialectState::Of(context)->order, &context));
+			NoteRows(cast);
 		}
 		return nullptr;
 	}
 
 private:
+	void NoteRows(BoundCastExpression &cast) {
+		if (has_stored_rows && (cast.bound_cast.function == CastMoment || cast.bound_cast.function == CastSpelled)) {
+			cast.bound_cast.cast_data->Cast<MomentCast>().reads_rows = !cast.child->IsScalar();
+		}
+	}
+
 	// The optimizer casts the least and the greatest date of a column as if the zone were UTC, and decides comparisons by them. Of timestamps it knows better.
 	// The cast that it puts on the rows of IN (SELECT …) knows no zone at all.
 	bool NeedsZone(LogicalTypeId from, LogicalTypeId to) {
@@ -228,12 +249,13 @@ private:
 	}
 
 	ClientContext &context;
+	const bool has_stored_rows;
 };
 
 } // namespace
 
 void CastZonedTexts(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-	ZonedCasts(input.context).VisitOperator(*plan);
+	ZonedCasts(input.context, ScansStoredRows(*plan)).VisitOperator(*plan);
 }
 
 void AddMomentCasts(ClientContext &context) {
