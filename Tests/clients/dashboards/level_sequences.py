@@ -110,27 +110,6 @@ def take_fast_paths(server):
     tiles.assert_no_hidden_failure(server)
 
 
-def give_rows_in_time_order(server):
-    admin, viewer = server.connect(), server.connect("viewer")
-    joined = "hits h LEFT JOIN hosts o ON o.id = h.host"
-    for session, columns, rows, order in [
-        (admin, "t", "hits", "t"),
-        (admin, "t", "hits", "t DESC"),
-        (viewer, "t, id", "hits WHERE qty > 2", "t NULLS FIRST, id DESC"),
-        (admin, "zone, h.id, amount / 3", f"{joined} WHERE weight > 3", "t DESC NULLS LAST, visit, h.id"),
-        (admin, "t", "hits WHERE path = 'none'", "t"),
-    ]:
-        sql = f"SELECT {columns} FROM {rows} ORDER BY {order}"
-        assert "rows in time order" in visits.explain(session, sql)["fast paths"], sql
-        found = session.execute(sql).fetchall()
-        with session.transaction(), session.cursor("pages") as cursor:
-            assert list(cursor.execute(sql)) == found, sql
-        session.execute("SET acceleration = off")
-        assert found == session.execute(sql).fetchall(), sql
-        session.execute("SET acceleration = on")
-    tiles.assert_no_hidden_failure(server)
-
-
 def widen_before_first_row(server):
     session = server.connect()
     # The product exceeds 38 digits only in the last rows.
@@ -138,7 +117,6 @@ def widen_before_first_row(server):
     texts = "id, repeat(visit, 20)"
     item = f"SELECT {texts}, {wide} FROM hits WHERE id > 0"
     for path, sql in [
-        ("rows in time order", f"SELECT {texts}, {wide} FROM hits ORDER BY t"),
         (ORDERED, f"SELECT {texts}, lag({wide}) OVER (ORDER BY id) FROM hits"),
         ("WITH item", f"WITH w AS ({item}) SELECT *, (SELECT max(id) FROM w) FROM w"),
     ]:
@@ -228,7 +206,6 @@ print(f"seed {seed}")
 with Server(program, f"{folder}/server") as running:
     set_up(running.connect())
     check_routes("each level has its fast path", partial(take_fast_paths, running))
-    check_routes("rows come in the order of time", partial(give_rows_in_time_order, running))
     check_routes("a WITH item's filter guards its expressions", partial(guard_with_items, running))
     check_routes("a calendar skips the epochs outside its periods", partial(skip_epochs, running))
     check_routes("each key's first rows are found in every epoch", partial(find_first_rows_in_every_epoch, running))

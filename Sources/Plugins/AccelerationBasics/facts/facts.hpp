@@ -142,7 +142,6 @@ constexpr const char *CALENDAR = "calendar";
 constexpr const char *KERNELS = "scan kernels";
 constexpr const char *FIRST_ROWS = "first row of each key";
 constexpr const char *ORDERED_ROWS = "ordered rows of each key";
-constexpr const char *TIME_ORDER = "rows in time order";
 } // namespace parts
 
 bool IsEnabled(ClientContext &context, const char *name);

@@ -1,6 +1,5 @@
 // The rows of each key in their order, as the kernels sort them by the key's ids. One operator serves window functions
-// over partitions, DISTINCT ON, the first n rows of each key, and ORDER BY the time. It reads other columns only for
-// the rows it gives.
+// over partitions, DISTINCT ON, and the first n rows of each key. It reads other columns only for the rows it gives.
 //
 // It is planned as an EpochAggregate, whose keys are the partition and whose only measure is the first sort key. So it
 // shares a page's selections, and is subject to the same limits.

@@ -97,7 +97,6 @@ public:
 		id_plans.Place();
 		Match(*plan, nullptr, {});
 		Rank(plan);
-		PlanTimeOrder(search, state, plan);
 		ColumnBindingReplacer replacer;
 		RemoveMerges(plan, replacer.replacement_bindings);
 		if (!replacer.replacement_bindings.empty()) {

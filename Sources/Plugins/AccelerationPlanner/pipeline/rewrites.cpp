@@ -176,7 +176,7 @@ constexpr Rewrite REWRITES[] = {
      "`sum` and `avg` of intervals are computed from the sums of their months, days and microseconds."},
 	// One walk from the scans upwards chooses them, since each may read the result of another.
 	{Phase::MATCHED, STEP, "aggregates and rankings", MatchFastPaths, KEEPS,
-     "Chooses among the eleven fast paths that follow."},
+     "Chooses among the ten fast paths that follow."},
 	{Phase::MATCHED, FAST_PATH, ids::ID_PLAN, nullptr, KEEPS,
      "Joins, groups, windows and lists by a key with many values pass its ids to each other, and the tiles of a page "
      "share their results for two seconds."},
@@ -197,8 +197,6 @@ constexpr Rewrite REWRITES[] = {
      "Each key's first row is found by a join with its best value."},
 	{Phase::MATCHED, FAST_PATH, parts::ORDERED_ROWS, nullptr, KEEPS,
      "The kernels sort the rows for window functions and `DISTINCT ON`."},
-	{Phase::MATCHED, FAST_PATH, parts::TIME_ORDER, nullptr, KEEPS,
-     "`ORDER BY` the time uses the order in which the rows are stored."},
 
 	// No rewrite that makes expressions may follow it.
 	{Phase::KEYED, STEP, "the dialect's guards", RepeatDialectGuards, KEEPS},

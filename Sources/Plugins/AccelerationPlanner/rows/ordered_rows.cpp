@@ -1,4 +1,4 @@
-// Puts ordered rows in the place of a window operator, DISTINCT ON or ORDER BY, and of the scan below it.
+// Puts ordered rows in the place of a window operator or DISTINCT ON, and of the scan below it.
 #include "Plugins/AccelerationBasics/terms/ordering.hpp"
 #include "Plugins/DuckDBPostgres/passes/row_policies.hpp"
 #include "../aggregates/rewrite.hpp"
@@ -238,8 +238,6 @@ Obstacle PlanOrderedRows(JoinSearch &search, FactsState &state, LogicalPlan &pla
 	}
 	search.Restart();
 	JoinTree tree(search, path, rows, is_derived);
-	// The rows of ORDER BY must reach the client through projections alone.
-	tree.may_derive = plan->type != LogicalOperatorType::LOGICAL_ORDER_BY;
 	tree.FindLookups();
 	if (tree.JoinsLeft() > 0) {
 		return Obstacle::JOIN_BELOW;

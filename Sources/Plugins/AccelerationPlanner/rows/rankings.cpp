@@ -174,14 +174,6 @@ void PlanExtremes(JoinSearch &search, FactsState &state, LogicalAggregate &aggre
 	     Attempt(search, state, parts::ORDERED_ROWS, [&] { return ScanFirstRows(search, state, path, ranking); }));
 }
 
-bool OrdersByTime(JoinSearch &search, const Path &path, const Ranking &ranking) {
-	auto scan = ScanOf(**path[0]);
-	search.Restart();
-	JoinTree tree(search, path, scan->Known());
-	auto key = tree.Inline(*ranking.orders[0]->expression);
-	return ColumnOf(*key) && tree.IsOfScan(*key) && scan->IsTimeColumn(ColumnOf(*key)->binding.column_index);
-}
-
 } // namespace
 
 void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan) {
@@ -227,23 +219,6 @@ void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan) {
 	}
 	if (IsWorthDeriving(search, state, *plan)) {
 		order(true);
-	}
-}
-
-// Rows are mostly stored in that order already, so the kernels have nothing to sort.
-void PlanTimeOrder(JoinSearch &search, FactsState &state, LogicalPlan &plan) {
-	if (plan->type == LogicalOperatorType::LOGICAL_PROJECTION || plan->type == LogicalOperatorType::LOGICAL_EXPLAIN) {
-		return PlanTimeOrder(search, state, plan->children[0]);
-	}
-	if (plan->type != LogicalOperatorType::LOGICAL_ORDER_BY || !search.may_derive) {
-		return;
-	}
-	Ranking ranking;
-	for (auto &order : plan->Cast<LogicalOrder>().orders) {
-		ranking.orders.push_back(&order);
-	}
-	if (auto path = FindPath(plan->children[0]); HasScan(search, path) && OrdersByTime(search, path, ranking)) {
-		Attempt(search, state, parts::TIME_ORDER, [&] { return PlanOrderedRows(search, state, plan, ranking, false); });
 	}
 }
 

@@ -16,8 +16,6 @@ struct Ranking {
 
 // rankings.cpp
 void PlanRanking(JoinSearch &search, FactsState &state, LogicalPlan &plan);
-// For the whole plan of a query that gives all its rows in the order of time.
-void PlanTimeOrder(JoinSearch &search, FactsState &state, LogicalPlan &plan);
 
 // ordered_rows.cpp. The call whose partition and order ordered rows take, and whether they can then compute another.
 const duckdb::BoundWindowExpression &LeadingCall(ClientContext &context, const duckdb::LogicalOperator &window);
