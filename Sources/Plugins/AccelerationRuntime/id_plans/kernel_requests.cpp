@@ -21,7 +21,9 @@ const T *AddressIn(const lbx_kernel_result *columns) {
 	return reinterpret_cast<const T *>(columns->values->low);
 }
 
-class Request {
+class Request : public KernelCallbacks<Request> {
+	friend KernelCallbacks;
+
 public:
 	using Receiver = std::function<void(int64_t step, idx_t count, const lbx_kernel_result *columns)>;
 
@@ -83,15 +85,7 @@ public:
 		}
 		receive = std::move(given);
 		AddChunks();
-		native.host = {this,
-		               uint32_t(run.WorkersFor(rows)),
-		               Guarded<&Request::Parallel>,
-		               Guarded<&Request::Enter>,
-		               Guarded<&Request::Reserve>,
-		               Guarded<&Request::Evaluate>,
-		               Guarded<&Request::Emit>,
-		               Guarded<&Request::DeferBuild>,
-		               IsRerun(run.context)};
+		native.host = Callbacks(uint32_t(run.WorkersFor(rows)), IsRerun(run.context));
 		std::tie(native.columns, native.column_count) = std::tuple(columns.data(), columns.size());
 		std::tie(native.scans, native.scan_count) = std::tuple(scans.data(), scans.size());
 		std::tie(native.keys, native.key_count) = std::tuple(keys.data(), keys.size());
@@ -100,9 +94,7 @@ public:
 		std::tie(native.expressions, native.filter_signature) = std::tuple(&expression, "");
 		auto &kernels = run.kernels->given;
 		kernels.run(kernels.context, leaf && leaf->scan ? leaf->scan->dataset.c_str() : "", &native);
-		if (failure) {
-			std::rethrow_exception(failure);
-		}
+		RethrowFailure();
 		for (idx_t i = 0; leaf && i < leaf->groups.size(); i++) {
 			leaf->snapshot->CheckMemory(leaf->groups[i].number);
 		}
@@ -160,18 +152,6 @@ private:
 		}
 		for (idx_t i = 0; i < scans.size(); i++) {
 			scans[i].chunks = chunks.data() + i * columns.size();
-		}
-	}
-
-	template <auto METHOD, class... ARGUMENTS>
-	static bool Guarded(void *self, ARGUMENTS... arguments) {
-		auto &request = *static_cast<Request *>(self);
-		try {
-			return (request.*METHOD)(arguments...);
-		} catch (...) {
-			std::lock_guard<std::mutex> guard(request.lock);
-			request.failure = request.failure ? request.failure : std::current_exception();
-			return false;
 		}
 	}
 
@@ -249,8 +229,6 @@ private:
 	column_t stored = 0;
 	string signature;
 	Receiver receive;
-	std::mutex lock;
-	std::exception_ptr failure;
 };
 
 } // namespace

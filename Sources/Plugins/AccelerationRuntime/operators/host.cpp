@@ -152,7 +152,9 @@ void ReadArgument(const lbx_kernel_argument &argument, idx_t count, Vector &resu
 	}
 }
 
-class KernelHost {
+class KernelHost : public KernelCallbacks<KernelHost> {
+	friend KernelCallbacks;
+
 public:
 	// The rows of a derived relation were counted where they came from.
 	KernelHost(ClientContext &context, const EpochAggregate &aggregate, bool counts_rows = true)
@@ -211,7 +213,9 @@ private:
 		}
 		are_verified = std::vector<std::atomic<bool>>(scans.size());
 		auto keys = Keys();
-		lbx_kernel_request request{Callbacks(),         plan.columns.data(),  scans.data(),        plan.filters.data(),
+		// A warm-up keeps to its own thread, whose priority is low.
+		auto host = Callbacks(IsRerun(context) ? 1 : uint32_t(workers), IsRerun(context));
+		lbx_kernel_request request{host,         plan.columns.data(),  scans.data(),        plan.filters.data(),
 		                           keys.data(),         plan.measures.data(), plan.columns.size(), scans.size(),
 		                           plan.filters.size(), keys.size(),          plan.measures.size()};
 		auto expressions = Expressions();
@@ -233,9 +237,7 @@ private:
 			std::tuple(top.count, top.count ? plan.measure_inputs[top.measure].first : 0, top.is_ascending);
 		auto &kernels = plan.kernels->given;
 		auto status = kernels.run(kernels.context, aggregate.dataset.c_str(), &request);
-		if (failure) {
-			std::rethrow_exception(failure);
-		}
+		RethrowFailure();
 		if (status != LBX_KERNEL_DONE) {
 			throw OutOfRangeException("Overflow in HUGEINT addition");
 		}
@@ -303,32 +305,6 @@ private:
 			                       own.is_transient});
 		}
 		return expressions;
-	}
-
-	template <auto METHOD, class... ARGUMENTS>
-	static bool Guarded(void *self, ARGUMENTS... arguments) {
-		auto &host = *static_cast<KernelHost *>(self);
-		try {
-			return (host.*METHOD)(arguments...);
-		} catch (...) {
-			std::lock_guard<std::mutex> guard(host.lock);
-			host.failure = host.failure ? host.failure : std::current_exception();
-			return false;
-		}
-	}
-
-	lbx_kernel_host Callbacks() {
-		// A warm-up keeps to its own thread, whose priority is low.
-		bool is_warm_up = IsRerun(context);
-		return {this,
-		        is_warm_up ? 1 : uint32_t(workers),
-		        Guarded<&KernelHost::Parallel>,
-		        Guarded<&KernelHost::Enter>,
-		        Guarded<&KernelHost::Reserve>,
-		        Guarded<&KernelHost::Evaluate>,
-		        Guarded<&KernelHost::Emit>,
-		        Guarded<&KernelHost::DeferBuild>,
-		        is_warm_up};
 	}
 
 	bool DeferBuild() { return DeferKernelBuild(context); }
@@ -483,8 +459,6 @@ private:
 	vector<unique_ptr<TimeSteps>> time_steps;
 	vector<Vector *> numbered;
 	std::atomic<int64_t> reserved{0};
-	std::mutex lock;
-	std::exception_ptr failure;
 	vector<KernelResult> results;
 	FoundRows found_rows;
 	std::vector<std::atomic<bool>> are_verified;
