@@ -291,7 +291,7 @@ let rooms: [Room] = [
         "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog",
     ]),
     Room(5, "Protocols/PostgresDoor", uses: [
-        "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog", "ValueFormats",
+        "Base", "Platform", "Columnar", "Reactor", "PostgresInput", "Doorway", "Catalog", "SQLSyntax", "ValueFormats",
     ]),
     Room(5, "Protocols/MCP", uses: ["Base", "Columnar", "Reactor", "SQLSyntax", "Doorway", "ExploreSQL", "ValueFormats"]),
     Room(5, "Protocols/HTTPDoor", uses: [

@@ -5,7 +5,7 @@ usage: silent_differences.py LEIBRIX FOLDER [CHECK...]
 from decimal import Decimal
 
 from check import done, equal
-from own_cluster import failure
+from own_cluster import failure, psycopg
 from peers import Leibrix, Postgres, checked, eventually, running
 
 LONG = Decimal("0.12345678901234567890123")
@@ -23,6 +23,7 @@ def same(sql, parameters=None):
 
 with running:
     source, server = Postgres(), Leibrix()
+    links = psycopg.connect(source.uri, autocommit=True), server.connect()
     server.execute(f"CREATE CATALOG shop WITH (type = 'postgres', {source.options}, dialect = 'postgres')")
 
     @checked
@@ -43,6 +44,10 @@ with running:
                 for condition in conditions:
                     same(query(condition), [value])
                     same(query(condition % f"'{value}'"))
+                for oid in 25, 1043:
+                    sql = query("c = $1").encode()
+                    counts = [link.pgconn.exec_params(sql, [value.encode()], [oid]).ntuples for link in links]
+                    equal((table, value, oid, counts[0]), (table, value, oid, counts[1]))
                 for array in "%s", "%s::text[]", "%s::varchar[]", "%s::bpchar[]":
                     same(query(f"c = ANY ({array})"), [f'{{"{value}",x}}'])
                     same(query(f"c <> ALL ({array})"), [f'{{"{value}",x}}'])
@@ -52,6 +57,7 @@ with running:
         """text() is a cast, a parameter beside a jsonb is a jsonpath, and a negative one is no oid"""
         same("SELECT text('w'), text(true), text('10.0.0.1'::inet), text('a '::char(3)), text(%s)", ["x"])
         same("""SELECT %s::oid::bigint, '{"a": 2}'::jsonb @@ %s""", ["7", "$.a > 1"])
+        equal(failure(server.execute, "SELECT %s @@ %s", ["a cat", "cat"]).sqlstate, "0A000")
         assert "OID out of range" in str(failure(server.execute, "SELECT %s::oid", ["-1"]))
 
     @checked

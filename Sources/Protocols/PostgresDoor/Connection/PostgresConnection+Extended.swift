@@ -4,6 +4,7 @@ internal import Catalog
 internal import Columnar
 internal import Doorway
 internal import Reactor
+internal import SQLSyntax
 internal import ValueFormats
 
 extension PostgresConnection {
@@ -82,11 +83,34 @@ extension PostgresConnection {
         let isOfOtherTypes = zip(statement.parameterTypes, values).contains { type, value in
             if case .list = value { type.holding(value) != type } else { false }
         }
-        guard isOfOtherTypes else { return .done(try open(bind, statement, values)) }
+        let cast: StatementText? = try castingTexts(in: statement.text, values, statements.declared(of: bind.statement))
+        guard isOfOtherTypes || cast != nil else { return .done(try open(bind, statement, values)) }
         return .goesOn { [self] () async throws(LeibrixError) in
-            let fitting = try await session.prepare(statement.text, parameterTypes: zip(statement.parameterTypes, values).map { $0.holding($1) })
+            var fitting = try await session.prepare(
+                cast ?? statement.text, parameterTypes: zip(statement.parameterTypes, values).map { $0.holding($1) })
+            // A cast gives its name to a column of the result.
+            if !isOfOtherTypes, fitting.columns.map(\.name) != statement.columns.map(\.name) { fitting = statement }
             try open(bind, fitting, try parameters(bind, fitting))
         }
+    }
+
+    /// The engine has one type for text and varchar, but beside a char(n) the trailing blanks of a text count. nil unless
+    /// a parameter that was declared as text has any.
+    private func castingTexts(in statement: StatementText, _ values: [Value], _ declared: [UInt32]) throws(LeibrixError)
+        -> StatementText?
+    {
+        func needsCast(_ index: Int) -> Bool {
+            guard declared.indices.contains(index), PostgresType[declared[index]]?.name == "text", index < values.count,
+                case .string(let value) = values[index]
+            else { return false }
+            return value.utf8.last == UInt8(ascii: " ")
+        }
+        guard declared.indices.contains(where: needsCast) else { return nil }
+        var edits = TextEdits(try SQLText(statement.sql))
+        for token in edits.text.tokens where edits.text.parameterNumber(token).map({ needsCast($0 - 1) }) == true {
+            edits.insert(at: token.end, "::text")
+        }
+        return StatementText(sql: edits.sql, offset: statement.offset)
     }
 
     private func parameters(_ bind: BindMessage, _ statement: PreparedStatement) throws(LeibrixError) -> [Value] {
