@@ -104,6 +104,20 @@ def follower() -> None:
                 equal(refusal(rita, READ_VIEW).sqlstate, "57014")
                 deliver(True, True)
                 equal(rows(follower.connect("rita"), READ_VIEW), [(row, row)])
+            # A role gets the name of one whose grant the follower's tables still have.
+            primary.execute("CREATE TABLE wages AS SELECT 7 AS id")
+            primary.execute("CREATE ROLE payroll; GRANT SELECT ON wages TO payroll")
+            deliver(True, True)
+            until(lambda: not failure(follower.execute, "TABLE wages"))
+            rita = impatient(follower)
+            for sql in "REVOKE SELECT ON wages FROM payroll", "DROP ROLE payroll", "CREATE ROLE payroll":
+                primary.execute(sql)
+            primary.execute("GRANT payroll TO rita")
+            deliver(True, False)
+            until(lambda: one(follower, "SELECT pg_has_role('rita', 'payroll', 'member')"))
+            equal(refusal(rita, "TABLE wages").sqlstate, "57014")
+            deliver(True, True)
+            equal(refusal(follower.connect("rita"), "TABLE wages").sqlstate, "42501")
 
 
 done()

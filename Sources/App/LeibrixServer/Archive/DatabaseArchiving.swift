@@ -122,6 +122,7 @@ private struct FollowerLink: FollowerControl {
     let name: DatabaseName
 
     var lastCommitMicros: Int64? { archiving.statuses[name]?.figures.lastCommitMicros }
+    var completeMicros: Int64? { archiving.statuses[name]?.figures.completeMicros }
 
     func promote() throws(LeibrixError) -> LeibrixError? { try archiving.promote() }
 }

@@ -88,7 +88,7 @@ extension AdministrationHandler {
                 sqlState: "42939")
         }
         var user = UserRecord(name: name.name, tenant: context.user.tenant)
-        user.id = Base64.encode(Random.bytes(12))
+        user.id = Base64.encode(Random.bytes(12)) + "@\(Clock.system.wallMicros())"
         try attributes.checkLimits(of: user)
         try await change(by: attributes)(&user)
         if context.users.user(name.name) == nil, let keeper = context.server.tenantKeeper {

@@ -8,6 +8,7 @@ package import Catalog
 internal import ControlStore
 internal import DuckDBKit
 internal import Platform
+internal import TableEngine
 
 final class RightsSnapshot: Sendable {
     struct Version: Sendable, Equatable {
@@ -50,6 +51,15 @@ final class SessionRights: @unchecked Sendable {
     /// nil while a follower has only a part of a commit.
     private var followedCommit: Int64? { intents == nil ? 0 : intents?.followedCommit }
 
+    /// A follower may hear of a new role before its tables have lost the rights of an earlier one of that name.
+    private var hasRightsOfEarlierRole: Bool {
+        guard let complete = server.configuration.follower?.completeMicros, let tables = server.tables else {
+            return false
+        }
+        let newer = Set(server.principals.users.filter { $0.createdMicros ?? 0 > complete }.map(\.name))
+        return !newer.isEmpty && tables.catalog.rights.contains { newer.contains($0.role) }
+    }
+
     /// nil for an administrator, who needs no rights.
     func snapshot(for user: UserRecord) -> RightsSnapshot? {
         version == nil || user.isAdministrator ? nil : kept.withLock { $0 }
@@ -67,6 +77,7 @@ final class SessionRights: @unchecked Sendable {
             datasets: server.datasets?.directoryVersion ?? 0, principals: server.principals.version, gate: mark,
             followedCommit: followedCommit)
         guard newest != version else { return true }
+        guard !hasRightsOfEarlierRole else { return false }
         let snapshot = RightsSnapshot(server, at: newest)
         guard gate.isUnchanged(since: mark) else { return false }
         _ = kept.withLock { exchange(&$0, with: snapshot) }
@@ -80,7 +91,7 @@ final class SessionRights: @unchecked Sendable {
         try await session.tracked { (control) async throws(LeibrixError) in
             while !renew(for: session) {
                 try control.check()
-                guard followedCommit != nil || server.clock.monotonicNanos() < deadline else {
+                guard intents == nil || server.clock.monotonicNanos() < deadline else {
                     throw LeibrixError(
                         .notReady, "this follower has only a part of a commit that has changed rights",
                         hint: "leibrix.archive shows what is behind. Connect to the primary, or try again.")

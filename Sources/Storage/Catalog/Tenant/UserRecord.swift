@@ -25,6 +25,9 @@ public struct UserRecord: Sendable, Hashable {
     package var id: String?
     package var limits = RoleLimits()
 
+    /// When it was created, which its id ends with.
+    package var createdMicros: Int64? { id?.split(separator: "@").dropFirst().last.flatMap { Int64($0) } }
+
     public init(name: String, tenant: String, password: PasswordVerifier? = nil, isAdministrator: Bool = false) {
         self.name = name
         self.tenant = tenant
