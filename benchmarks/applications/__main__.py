@@ -14,7 +14,20 @@ from pathlib import Path
 
 import duckdb
 
-from . import cluster, forms, instructions, live, map_filters, narrow, narrow_desk, report, small, spellings, whole_cost
+from . import (
+    cluster,
+    forms,
+    instructions,
+    live,
+    map_filters,
+    narrow,
+    narrow_desk,
+    report,
+    rewrites,
+    small,
+    spellings,
+    whole_cost,
+)
 from .peers import ROOT
 from .runner import Options, PhaseResult, WorkloadRun
 from .workload import LIVE_TABLES, STORAGES, Phase, Workload
@@ -70,6 +83,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--crowded", action="store_true", help="with --narrow: all other firms have ten times the rows")
     add("--instructions", action="store_true", help="only count instructions of six requests; fails if one rose by 5%%")
     add("--spellings", action="store_true", help="only tiles with now() or parameters, beside their literals")
+    add("--rewrites", action="store_true", help="only what each of the planner's rewrites saves at most")
     add("--loads", type=int, metavar="N", help="the whole cost of N page loads, with the background's CPU time")
     add("--cluster", action="store_true", help="with --loads: through a gateway in each layout, beside one server")
     layouts = *cluster.LAYOUTS, cluster.OUTGROWN
@@ -97,6 +111,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--spellings takes no workload, --live, --storage or --small")
     if arguments.map_filters and (arguments.workloads != ["lettings"] or arguments.loads or arguments.live):
         parser.error("--map-filters needs the workload lettings alone, and no --loads or --live")
+    if arguments.rewrites and (arguments.live or arguments.loads or arguments.small or arguments.narrow):
+        parser.error("--rewrites takes no --live, --loads, --small or --narrow")
     if arguments.layout and not arguments.cluster:
         parser.error("--layout needs --cluster")
     if arguments.cluster:
@@ -206,6 +222,10 @@ def main() -> int:
         sys.exit(f"only web gets new rows, which {LIVE_TABLES} need")
     if not workloads:
         sys.exit("mart-numeric runs on tables only, and arcade and lettings on datasets only")
+    if arguments.rewrites:
+        gains = rewrites.measure(workloads, options, arguments.scale)
+        report.save_figures(gains, options.binary, settings, arguments.results / "rewrites.json")
+        return 0
     if arguments.spellings and not arguments.loads:
         arguments.loads = spellings.DEFAULT_LOADS
     if arguments.forms and not arguments.loads:

@@ -152,9 +152,19 @@ class Server:
             if self._connection.info.transaction_status != psycopg.pq.TransactionStatus.INERROR:
                 self._execute("SET acceleration = on")
 
-    def last_route(self) -> str:
+    def disable_rewrites(self, *names: str) -> None:
+        self._execute(f"SET disabled_rewrites = {quoted(', '.join(filter(None, names)))}")
+
+    def _of_last_query(self, column: str) -> str:
         own = "session = pg_backend_pid() AND query NOT LIKE '%leibrix.queries%'"
-        return str(self._execute(f"SELECT route FROM leibrix.queries WHERE {own} ORDER BY query_id DESC LIMIT 1")[0][0])
+        last = f"SELECT {column} FROM leibrix.queries WHERE {own} ORDER BY query_id DESC LIMIT 1"
+        return str(self._execute(last)[0][0] or "")
+
+    def last_route(self) -> str:
+        return self._of_last_query("route")
+
+    def last_rewrites(self) -> list[str]:
+        return [name for name in self._of_last_query("fast_paths").split(", ") if name]
 
     def explain(self, sql: str) -> str:
         return "\n".join(str(row[-1]) for row in self._execute("EXPLAIN " + sql))

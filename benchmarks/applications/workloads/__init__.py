@@ -12,6 +12,7 @@ from . import (
     freight,
     grafana,
     iot,
+    journeys,
     lettings,
     mart,
     slopes,
@@ -39,6 +40,7 @@ GENERATED: dict[str, Callable[[float], Workload]] = {
     "arcade": arcade.workload,
     "lettings": lettings.workload,
     "slopes": slopes.workload,
+    "journeys": journeys.workload,
 }
 
 # Workloads' large tables, with the key by which they are sharded.
