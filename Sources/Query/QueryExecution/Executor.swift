@@ -131,18 +131,6 @@ package final class Executor: @unchecked Sendable {
         return lastEntry.miss.take()
     }
 
-    /// The plan of the part that the connection has received. `partKey` tells apart all that it depends on.
-    package func plan(ofPart partKey: String) throws(LeibrixError) -> (plan: CachedPlan, isHit: Bool) {
-        let key = KeptPlans.Key(sql: partKey, profile: ExecutionProfile(searchPath: "", timeZone: ""))
-        let known: CachedPlan? = (kept.entry(for: key)?.plan?.prepared).flatMap {
-            $0.choicesHold(on: connection) ? $0 : nil
-        }
-        let plan: CachedPlan = if let known { known } else { try CachedPlan.preparePart(on: connection) }
-        if known == nil { kept.update(key) { $0.plan = plan } }
-        note(plan)
-        return (plan, known != nil)
-    }
-
     func followFunctions() {
         guard case let version = connection.macroVersion, version != macroVersion else { return }
         forgetPlans()

@@ -137,6 +137,21 @@ with cluster:
         before = counted("part_plan_hits")
         until(lambda: agrees(admin, BY_TOWN, "sharded") or counted("part_plan_hits") > before)
 
+    @checked
+    def generic() -> None:
+        """one plan at a holder serves a part whatever its literals are"""
+        values = iter(range(10**6))
+        conditions = "l.id < {n} AND item IN ({day}, 5, 7) AND price < {n}.5"
+        sql = f"SELECT shop, count(*), sum(qty) FROM {JOINED} WHERE {conditions} GROUP BY 1 ORDER BY 1"
+
+        def is_planned_for_new_values() -> bool:
+            before, number = counted("parts_planned"), next(values)
+            agrees(admin, sql.format(n=50000 + number, day=1 + number % 4), "sharded")
+            return counted("parts_planned") > before
+
+        assert is_planned_for_new_values()
+        until(lambda: not any([is_planned_for_new_values() for _ in range(5)]))
+
     report = f"""SELECT shop, sum(total), max(items) FROM (SELECT o.id, shop, town, sum(qty * price / 7.0) AS total,
         string_agg(DISTINCT md5(item::text), ',' ORDER BY md5(item::text)) AS items
         FROM {JOINED} JOIN shops s ON s.id = o.shop GROUP BY 1, 2, 3) t WHERE town <> '{{}}' GROUP BY 1 ORDER BY 1"""

@@ -280,7 +280,8 @@ class Round(contextlib.ExitStack):
         checks = [json.loads(line) for line in self.servers.logged("plan.checked")]
         counts.update(f"checked {check['kept']}" for check in checks if check["verdict"] != "open")
         assert counts["checked plan"], "no kept plan was compared with a fresh one"
-        assert any(counts[f"checked {kept}"] for kept in ("binding", "template", "generic")), counts
+        # Over shards only the holders have generic plans, which cluster/holder_parts.py tests.
+        assert counts["checked template"] or counts["checked generic"] or self.setting.layout == "shards", counts
         assert counts["accelerated"], "nothing was accelerated"
         assert counts["route stages"] or self.setting.layout not in ("spread", "shards"), "nothing ran at the holders"
         assert counts["not judged"] + counts["not supported"] < counts["compared"] / 8, counts

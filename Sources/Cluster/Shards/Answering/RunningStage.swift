@@ -38,8 +38,7 @@ final class RunningStage: @unchecked Sendable {
     private let accelerator: Accelerator
     private let counters: PartCounters
     private var isStarted: Bool = false
-    /// Of a part.
-    private var facts: QueryFacts?
+    private var plan: PartPlan?
     /// A part's aggregates may give their rows until its last piece.
     private var aggregates: [AggregatePlan] = []
 
@@ -66,11 +65,13 @@ final class RunningStage: @unchecked Sendable {
             try watch.check()
         } catch {
             let error: LeibrixError = watch.failure ?? error
+            plan?.noteRun(nanos: nil)
             if error.code == .brokenInvariant { dropDerivedState() }
             throw error
         }
         if run.isFinished {
             instance.runner.account.deposit(statementNanos: run.cpuNanos)
+            plan?.noteRun(nanos: run.cpuNanos)
             finishAggregates()
             reportSubqueries()
         }
@@ -84,20 +85,12 @@ final class RunningStage: @unchecked Sendable {
         if !rows.isShare { instance.relations.follow(rows.relations.values.map(\.listedName)) }
         let skipsStoredRows: Bool = subqueries?.isHarmed(part.shape) == true
         if skipsStoredRows { own.connection.skipStoredSubqueries() }
-        let (plan, isKept): (CachedPlan, Bool) = try own.plan(ofPart: part.key + (skipsStoredRows ? " alone" : ""))
-        (isKept ? counters.kept : counters.planned).add()
-        guard var facts = plan.facts else { throw LeibrixError(.internal, "a part was planned without facts") }
-        if facts.readsStoredSubquery { counters.stored.add() }
-        if facts.hasTemplates {
-            guard let made = try own.connection.instantiate(facts, filter: nil, isDescription: false) else {
-                throw LeibrixError(.internal, "the aggregates of a part could not be completed")
-            }
-            own.connection.activate(made)
-            facts = made
-        }
-        self.facts = facts
-        startAggregates(facts.aggregates)
-        try plan.execute(asPartOf: run)
+        let plan: PartPlan = try own.plan(of: part, variant: skipsStoredRows ? " alone" : "")
+        (plan.isKept ? counters.kept : counters.planned).add()
+        if plan.facts.readsStoredSubquery { counters.stored.add() }
+        self.plan = plan
+        startAggregates(plan.facts.aggregates)
+        try plan.prepared.execute(asPartOf: run)
     }
 
     private func startAggregates(_ found: [EpochAggregate]) {
@@ -120,7 +113,7 @@ final class RunningStage: @unchecked Sendable {
     }
 
     private func reportSubqueries() {
-        guard !rows.isShare, let subqueries = instance.subqueries, let facts, let part = run.part,
+        guard !rows.isShare, let subqueries = instance.subqueries, let facts = plan?.facts, let part = run.part,
             subqueries.wants(facts, nanos: run.cpuNanos)
         else { return }
         let use: SubqueryUse = SubqueryUse(

@@ -75,7 +75,8 @@ char *lbx_stage_start(lbx_stage *stage, const uint8_t *request, size_t size);
 // After the start, which leaves the facts of a partial aggregate on the connection.
 char *lbx_stage_execute(lbx_stage *stage);
 // After the start. NULL unless the stage has a part to plan; then a text that is equal only for the same request over
-// the same rows. Preparing LBX_PART_SQL gives its plan, which takes the place of lbx_stage_execute.
+// the same rows. What follows a space in it stands for the part's values. Preparing LBX_PART_SQL gives its plan, which
+// takes the place of lbx_stage_execute.
 const char *lbx_stage_part(const lbx_stage *stage, uint64_t *shape);
 char *lbx_stage_execute_part(lbx_stage *stage, duckdb_prepared_statement plan);
 #define LBX_PART_COLUMN "lbx_part"

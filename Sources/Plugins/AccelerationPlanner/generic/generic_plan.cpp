@@ -9,6 +9,7 @@
 #include "Plugins/AccelerationRuntime/reruns/own_tasks.hpp"
 #include "Plugins/AccelerationRuntime/small_results/direct_run.hpp"
 #include "Plugins/AccelerationRuntime/small_results/small_results.hpp"
+#include "Plugins/AccelerationRuntime/stages/parts.hpp"
 #include "Plugins/DuckDBScan/scan_keys.hpp"
 #include "Plugins/DuckDBPostgres/dialect.hpp"
 #include "Plugins/DuckDBPostgres/optimizer/optimizer.hpp"
@@ -39,6 +40,12 @@ struct GenericStatement final : SelectStatement {
 	// Null if the plan needs DuckDB's executor.
 	unique_ptr<small::DirectStep> direct;
 };
+
+// A part at a holder is a statement without parameters, and has values of its own.
+const ParameterValues &ValuesOf(PreparedStatementWrapper &wrapper) {
+	auto received = wrapper.values.empty() ? ReceivedValues(*wrapper.statement->context) : nullptr;
+	return received ? *received : wrapper.values;
+}
 
 // What a plan has set on its connection while it was made.
 struct PlanningScope {
@@ -154,7 +161,7 @@ class GenericPlanner {
 public:
 	GenericPlanner(PreparedStatementWrapper &wrapper, lbx_policy_values policy_values, const QueryFacts *reference)
 		: wrapper(wrapper), context(*wrapper.statement->context), state(*FactsState::Of(context)),
-		  old(*wrapper.statement->data), values{wrapper.values, TextsOf(policy_values)}, reference(reference) {}
+		  old(*wrapper.statement->data), values{ValuesOf(wrapper), TextsOf(policy_values)}, reference(reference) {}
 
 	// Returns why there is no such plan, or null.
 	const char *PlanWithPins(bool is_small) {
@@ -213,7 +220,7 @@ private:
 		// A call that has run by now, and not for a slot, has left its value in the plan.
 		if (clock_reads + slots.ClockReads() != ClockReadsOfThread() || state.state_read || state.facts->depends_on) {
 			return READS_STATE;
-		} else if (!slots.Fit(wrapper.values)) {
+		} else if (!slots.Fit(values.parameters)) {
 			return "a text parameter is used as a value of another type";
 		} else if (auto obstacle = is_small ? MakeSmall(*planner.binder, plan, *statement) : CompareWithReference()) {
 			return obstacle;
@@ -275,7 +282,7 @@ void FillSlotsOfRun(PreparedStatementWrapper &wrapper, const lbx_dependencies *k
 	if (data.RequireRebind(context, &wrapper.values)) {
 		throw BinderException("lbx:replan a relation was replaced after the generic plan was made");
 	}
-	GenericOf(wrapper).slots.Fill(context, {wrapper.values, TextsOf(policy_values)});
+	GenericOf(wrapper).slots.Fill(context, {ValuesOf(wrapper), TextsOf(policy_values)});
 }
 
 // Inside a transaction. Returns the rows of a direct run, or null if DuckDB's executor is to run the plan now.
@@ -322,7 +329,7 @@ const char *lbx_generic_make(duckdb_prepared_statement statement, lbx_policy_val
 
 bool lbx_generic_fits(duckdb_prepared_statement statement) {
 	auto &wrapper = *reinterpret_cast<PreparedStatementWrapper *>(statement);
-	return GenericOf(wrapper).slots.Fit(wrapper.values);
+	return GenericOf(wrapper).slots.Fit(ValuesOf(wrapper));
 }
 
 lbx_facts *lbx_generic_instantiate(duckdb_prepared_statement statement, const lbx_facts *facts,

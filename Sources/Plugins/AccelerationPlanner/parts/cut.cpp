@@ -63,6 +63,7 @@ void FoldClockCalls(ClientContext &context, Bound &expression) {
 		expression = make_uniq<BoundConstantExpression>(ExpressionExecutor::EvaluateScalar(context, *expression));
 		// The dialect tells by it whether a cast around it was written.
 		expression->SetQueryLocation(position);
+		expression->SetAlias(CLOCK_VALUE);
 	}
 	ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { FoldClockCalls(context, child); });
 }
@@ -261,6 +262,7 @@ private:
 		auto &header = part.header;
 		MemoryStream stream(Allocator::Get(context.context));
 		StageSerialization serialization;
+		part.values = TakePartValues(context.binder, plan, IsPolicyFilter);
 		WriteBoundPlan(stream, plan, [&](LogicalGet &get) {
 			auto &scan = *ScanOf(get);
 			auto &known = header.relations;

@@ -62,7 +62,8 @@ static void AfterBinding(PlannerExtensionInput &input, BoundStatement &statement
 		return;
 	}
 	ForgetParts(input.context);
-	auto part = BindReceivedPart(input.binder, statement);
+	auto slot_of = [](const string &name) { return Slots::BeingPlanned()->PartSlot(name); };
+	auto part = BindReceivedPart(input.binder, statement, Slots::BeingPlanned() ? SlotMaker(slot_of) : nullptr);
 	state->binds++;
 	state->facts = make_uniq<QueryFacts>();
 	auto &facts = *state->facts;

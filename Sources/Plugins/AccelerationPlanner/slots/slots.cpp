@@ -271,6 +271,7 @@ std::set<string> Slots::UncomparedParameters(QueryNode &query, const ParameterVa
 }
 
 void Slots::TypeParameters(QueryNode &query, const std::set<string> &pinned) {
+	pinned_names = &pinned;
 	std::map<string, idx_t> uses;
 	ParameterVisitor type = [&](Parsed &place, const string &name) {
 		auto &value = first_values->parameters.at(name).GetValue();
@@ -311,6 +312,14 @@ Bound Slots::ClockSlot(ClientContext &context, const string &function) {
 Bound Slots::PolicySlot(idx_t index) {
 	auto &slot = policy_slots.emplace(index, EmptySlot(LogicalType::VARCHAR)).first->second;
 	return SlotFor(POLICY_SLOT + std::to_string(index), slot);
+}
+
+Bound Slots::PartSlot(const string &name) {
+	auto &value = first_values->parameters.at(name).GetValue();
+	if (pinned_names->count(name)) {
+		return make_uniq<BoundConstantExpression>(constants[name] = value);
+	}
+	return SlotFor(name, typed.emplace(name, EmptySlot(value.type())).first->second);
 }
 
 lbx_state Slots::ClockState() const {

@@ -41,6 +41,8 @@ public:
 	// While binding. `function` has no arguments.
 	Bound ClockSlot(ClientContext &context, const string &function);
 	Bound PolicySlot(idx_t index);
+	// At a holder, a part's values are the parameters.
+	Bound PartSlot(const string &name);
 	// After binding. Notes DuckDB's own parameters.
 	void NoteTexts(const duckdb::bound_parameter_map_t &parameters);
 	// Whether a value may hold the name of a column that is named after its expression, as in to_json(row) or UNPIVOT.
@@ -95,6 +97,7 @@ private:
 
 	// While the plan is made.
 	const RunValues *first_values = nullptr;
+	const std::set<string> *pinned_names = nullptr;
 	uint64_t clock_reads = 0;
 	// By their names in the plan: all, and those that its own operators read.
 	std::map<string, Data> named, unwrapped;

@@ -130,11 +130,14 @@ Plan ReadPlan(ClientContext &context, MemoryStream &stream) {
 
 void StartPart(lbx_stage &stage, MemoryStream &stream) {
 	DigestWriter digest;
-	digest.Add(string(const_char_ptr_cast(stream.GetData()), stream.GetCapacity()));
+	auto bytes = const_char_ptr_cast(stream.GetData());
+	auto start = StartOfPartValues(stream);
+	string values(bytes + start, stream.GetCapacity() - start - sizeof(uint64_t));
+	digest.Add(string(bytes, start));
 	for (auto &[name, relation] : stage.relations) {
 		digest.Add(relation.rows ? relation.rows->serial : 0);
 	}
-	stage.part = digest.Finish()->Text();
+	stage.part = digest.Finish()->Text() + (values.empty() ? "" : " " + DigestWriter().Add(values).Finish()->Text());
 	stage.connection.context->RunFunctionInTransaction(
 		[&] { stage.shape = ReceivePart(stage.connection, stage.catalog, stream, stage.relations); });
 }

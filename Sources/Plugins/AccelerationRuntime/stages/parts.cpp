@@ -55,7 +55,67 @@ Plan OperatorsOfScan(LogicalGet &scan) {
 	return projection;
 }
 
+// A holder binds each call again as it reads the part, and these take nothing from their operands' values.
+bool PassesValueOn(const Expression &expression) {
+	auto name = FunctionName(expression);
+	return expression.GetExpressionClass() == ExpressionClass::BOUND_CAST || name == "+" || name == "-" || name == "*";
+}
+
+bool IsComparison(const Expression &expression) {
+	auto type = expression.GetExpressionType();
+	return expression.GetExpressionClass() == ExpressionClass::BOUND_COMPARISON ||
+	       type == ExpressionType::COMPARE_BETWEEN || type == ExpressionType::COMPARE_IN ||
+	       type == ExpressionType::COMPARE_NOT_IN;
+}
+
+class ValueTaker {
+public:
+	explicit ValueTaker(Binder &binder) {
+		auto given = binder.GetParameters();
+		for (auto &[name, data] : given ? given->GetParameterData() : PartValues()) {
+			parameters.insert(DigestWriter().Add(data.GetValue()).Finish());
+		}
+	}
+
+	void Visit(Bound &expression, bool is_of_policy, bool is_compared) {
+		if (expression->GetExpressionClass() != ExpressionClass::BOUND_CONSTANT) {
+			is_compared = IsComparison(*expression) || (is_compared && PassesValueOn(*expression));
+			return ExpressionIterator::EnumerateChildren(
+				*expression, [&](Bound &child) { Visit(child, is_of_policy, is_compared); });
+		}
+		auto &value = expression->Cast<BoundConstantExpression>().value;
+		auto digest = DigestWriter().Add(value).Finish();
+		// The binder has put constants in the place of parameters. Taking an equal literal too costs only a plan.
+		bool varies = is_of_policy || expression->GetAlias() == CLOCK_VALUE || parameters.count(digest);
+		if (!is_compared || !varies || !digest || value.IsNull() || value.type() == LogicalType::BOOLEAN) {
+			return;
+		}
+		// Equal expressions stay equal.
+		auto [found, is_new] = numbers.try_emplace(*digest, numbers.size());
+		if (is_new) {
+			WriteObject(stream, *expression);
+		}
+		expression->SetAlias(PART_VALUE + std::to_string(found->second));
+		value = Value(value.type());
+	}
+
+	MemoryStream stream{Allocator::DefaultAllocator()};
+
+private:
+	std::set<std::optional<Digest>> parameters;
+	std::map<Digest, idx_t> numbers;
+};
+
 } // namespace
+
+string TakePartValues(Binder &binder, LogicalOperator &plan, bool (*is_policy_filter)(const LogicalOperator &)) {
+	ValueTaker taker(binder);
+	EachOperator(plan, [&](LogicalOperator &op) {
+		bool is_policy = is_policy_filter(op);
+		LogicalOperatorVisitor::EnumerateExpressions(op, [&](Bound *place) { taker.Visit(*place, is_policy, false); });
+	});
+	return string(const_char_ptr_cast(taker.stream.GetData()), taker.stream.GetPosition());
+}
 
 void PartHeader::Serialize(Serializer &writer) const {
 	EachHeaderField(*this, [&](field_id_t id, auto tag, auto &value) { writer.WriteProperty(id, tag, value); });
@@ -74,7 +134,7 @@ Plan MakePartScan(Binder &binder, RelationCatalog &catalog, Part part, const sha
 	for (auto &relation : part.header.relations) {
 		digest.Add(relation);
 	}
-	auto name = "part " + digest.Add(part.plan).Finish()->Text();
+	auto name = "part " + digest.Add(part.plan).Add(part.values).Finish()->Text();
 	context.registered_state->GetOrCreate<PlannedParts>(PlannedParts::KEY)->by_name[name] = std::move(part);
 	auto &entry = RelationTransaction::Get(context, catalog).unlisted[name];
 	entry = entry ? entry : catalog.Unpublished(name, facts);
@@ -136,6 +196,8 @@ void WritePartStage(Binder &binder, Plan &chain, Stage &stage) {
 	stream.WriteData(const_data_ptr_cast(part.plan.data()), part.plan.size());
 	WriteObject(stream, *own);
 	WriteObject(stream, *chain);
+	stream.WriteData(const_data_ptr_cast(part.values.data()), part.values.size());
+	stream.Write<uint64_t>(part.values.size());
 	stage.kind = RequestKind::PART;
 	stage.plan.assign(const_char_ptr_cast(stream.GetData()), stream.GetPosition());
 	std::tie(stage.versions, stage.keys, stage.is_spread, stage.periods) =

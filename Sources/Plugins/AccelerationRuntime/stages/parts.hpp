@@ -2,7 +2,10 @@
 // (ADR 0027). In the plan of the worker that asks, the scan of a sharded relation without rows stands for it. The
 // operators that split.cpp then finds above that scan travel with it:
 //
-//   request   settings; a PartHeader; the part; what the scan reads of it; the operators above the scan
+//   request   settings; a PartHeader; the part; what the scan reads of it; the operators above the scan; its values
+//
+// The values that differ between the runs of a statement come last, so that all before them is the key of a holder's
+// generic plan (ADR 0052). Their size ends the request, as a u64.
 #pragma once
 #include "Plugins/AccelerationBasics/facts/facts.hpp"
 #include "stages.hpp"
@@ -26,9 +29,17 @@ struct PartHeader {
 	static unique_ptr<PartHeader> Deserialize(duckdb::Deserializer &reader);
 };
 
+// A constant of a part whose alias begins so stands for the value whose number follows.
+constexpr const char *PART_VALUE = "part value ";
+// The alias of a constant that was a call of the clock.
+constexpr const char *CLOCK_VALUE = "clock value";
+
+// By those aliases.
+using PartValues = duckdb::case_insensitive_map_t<duckdb::BoundParameterData>;
+
 struct Part {
 	PartHeader header;
-	string plan;
+	string plan, values;
 	// As in Stage. The versions include those of replicas.
 	vector<string> versions, steps;
 	vector<uint64_t> keys;
@@ -44,6 +55,9 @@ void ForgetParts(ClientContext &context);
 const Part *PartOf(ClientContext &context, duckdb::LogicalOperator &op);
 // Fills in the stage for a chain of operators above such a scan, and takes the scan out of it.
 void WritePartStage(duckdb::Binder &binder, Plan &chain, Stage &stage);
+// Takes the parameters, the clock and the values of policies out of a part's comparisons, and returns them serialized.
+string TakePartValues(duckdb::Binder &binder, duckdb::LogicalOperator &plan,
+                      bool (*is_policy_filter)(const duckdb::LogicalOperator &));
 // As DatasetName.key.
 string RelationKey(const ScanBindData &scan);
 // A hash of the operators and calls, without the constants.
@@ -63,13 +77,19 @@ struct PartRelation {
 	// Null for those that the catalog has now.
 	shared_ptr<Snapshot> rows;
 };
+// Where the values of a part's request begin.
+idx_t StartOfPartValues(duckdb::MemoryStream &request);
 // Until DropPart, the statement LBX_PART_SQL stands for the part in the rest of the stream. `relations` are by their
 // keys. Returns its shape.
 uint64_t ReceivePart(duckdb::Connection &connection, RelationCatalog &catalog, duckdb::MemoryStream &stream,
                      std::map<string, PartRelation> relations);
+// Null without a part.
+const PartValues *ReceivedValues(ClientContext &context);
 void DropPart(duckdb::Connection &connection);
 // After the dialect's bind passes, which the part has had. Returns its header if the statement has become the part.
-const PartHeader *BindReceivedPart(duckdb::Binder &binder, duckdb::BoundStatement &statement);
+// For a generic plan, `slot_of` gives what stands for a value.
+using SlotMaker = std::function<Bound(const string &name)>;
+const PartHeader *BindReceivedPart(duckdb::Binder &binder, duckdb::BoundStatement &statement, const SlotMaker &slot_of);
 // After the optimizer, which would give the aggregates that send their states other functions.
 void FinishReceivedPart(ClientContext &context, Plan &plan);
 

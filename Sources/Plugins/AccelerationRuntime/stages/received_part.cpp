@@ -43,6 +43,10 @@ void ReadByPosition(LogicalOperator &op, const vector<ColumnBinding> &columns) {
 	});
 }
 
+Value ReadValue(MemoryStream &stream, ClientContext &context) {
+	return std::move(ReadObject<Expression>(stream, context)->Cast<BoundConstantExpression>().value);
+}
+
 class ReceivedPart final : public PendingOperators {
 public:
 	ReceivedPart(RelationCatalog &catalog, PartHeader header, string bytes, vector<PartRelation> relations)
@@ -52,14 +56,15 @@ public:
 		return context.registered_state->Get<ReceivedPart>(KEY);
 	}
 
-	void Bind(Binder &binder, BoundStatement &statement) {
+	void Bind(Binder &binder, BoundStatement &statement, const SlotMaker &slot_of) {
 		auto &context = binder.context;
 		while (binder.GenerateTableIndex() < header.last_table) {
 		}
 		MemoryStream stream(data_ptr_cast(bytes.data()), bytes.size());
 		statement.plan = ReadBoundPlan(stream, context, [&](uint32_t number) -> RelationEntry & {
-			return EntryOf(context, relations.at(number));
+			return EntryOf(context, relations.at(number), slot_of != nullptr);
 		});
+		EachExpression(*statement.plan, [&](Bound &expression) { PutValues(expression, slot_of); });
 		statement.plan->ResolveOperatorTypes();
 		chain.reset();
 		states.reset();
@@ -103,17 +108,30 @@ public:
 	}
 
 	const PartHeader header;
+	PartValues values;
 
 private:
+	void PutValues(Bound &expression, const SlotMaker &slot_of) const {
+		ExpressionIterator::EnumerateChildren(*expression, [&](Bound &child) { PutValues(child, slot_of); });
+		auto constant = ConstantOf(*expression);
+		auto found = constant && constant->IsNull() ? values.find(expression->GetAlias()) : values.end();
+		if (found != values.end()) {
+			auto position = expression->GetQueryLocation();
+			expression = slot_of ? slot_of(found->first) : make_uniq<BoundConstantExpression>(found->second.GetValue());
+			expression->SetQueryLocation(position);
+		}
+	}
+
 	// A statement may read an older state than the catalog has.
-	RelationEntry &EntryOf(ClientContext &context, const PartRelation &relation) {
+	RelationEntry &EntryOf(ClientContext &context, const PartRelation &relation, bool is_generic) {
 		auto &transaction = RelationTransaction::Get(context, catalog);
 		auto listed = FindEntry(*transaction.state, "public", relation.listed_name);
 		NoteDependency(context, catalog, "public", relation.listed_name, listed);
 		if (listed && (!relation.rows || relation.rows == listed->Cast<RelationEntry>().relation.snapshot)) {
 			return listed->Cast<RelationEntry>();
 		}
-		if (!relation.rows) {
+		// An unlisted entry ends with its transaction, and a generic plan is never bound again.
+		if (!relation.rows || is_generic) {
 			throw InvalidInputException("LBX-5004: this worker no longer holds \"%s\"", relation.listed_name);
 		}
 		auto &entry = transaction.unlisted[relation.listed_name];
@@ -163,6 +181,14 @@ private:
 
 } // namespace
 
+idx_t StartOfPartValues(MemoryStream &request) {
+	auto end = request.GetCapacity() - MinValue<idx_t>(request.GetCapacity(), sizeof(uint64_t));
+	if (end < request.GetPosition() || Load<uint64_t>(request.GetData() + end) > end - request.GetPosition()) {
+		throw InvalidInputException("LBX-5004: the request of a part ends early");
+	}
+	return end - Load<uint64_t>(request.GetData() + end);
+}
+
 uint64_t ReceivePart(Connection &connection, RelationCatalog &catalog, MemoryStream &stream,
                      std::map<string, PartRelation> relations) {
 	auto &context = *connection.context;
@@ -184,9 +210,13 @@ uint64_t ReceivePart(Connection &connection, RelationCatalog &catalog, MemoryStr
 	lbx_connection_set_trust(handle, {header->is_trusted, false, false, ""});
 	auto &disabled = header->disabled_rewrites;
 	FactsState::Of(context)->disabled_rewrites.insert(disabled.begin(), disabled.end());
-	string rest(const_char_ptr_cast(stream.GetData()) + stream.GetPosition(),
-	            stream.GetCapacity() - stream.GetPosition());
+	auto end = StartOfPartValues(stream);
+	string rest(const_char_ptr_cast(stream.GetData()) + stream.GetPosition(), end - stream.GetPosition());
 	auto part = make_shared_ptr<ReceivedPart>(catalog, std::move(*header), std::move(rest), std::move(numbered));
+	for (stream.SetPosition(end); stream.GetPosition() + sizeof(uint64_t) < stream.GetCapacity();) {
+		auto name = PART_VALUE + std::to_string(part->values.size());
+		part->values.emplace(name, BoundParameterData(ReadValue(stream, context)));
+	}
 	context.registered_state->Insert(PendingOperators::KEY, part);
 	return part->header.shape;
 }
@@ -196,9 +226,14 @@ void DropPart(Connection &connection) {
 	lbx_connection_clear_policies(reinterpret_cast<duckdb_connection>(&connection));
 }
 
-const PartHeader *BindReceivedPart(Binder &binder, BoundStatement &statement) {
+const PartValues *ReceivedValues(ClientContext &context) {
+	auto part = ReceivedPart::Of(context);
+	return part ? &part->values : nullptr;
+}
+
+const PartHeader *BindReceivedPart(Binder &binder, BoundStatement &statement, const SlotMaker &slot_of) {
 	auto part = statement.names == vector<string>{LBX_PART_COLUMN} ? ReceivedPart::Of(binder.context) : nullptr;
-	return part ? (part->Bind(binder, statement), &part->header) : nullptr;
+	return part ? (part->Bind(binder, statement, slot_of), &part->header) : nullptr;
 }
 
 void FinishReceivedPart(ClientContext &context, Plan &plan) {

@@ -21,6 +21,9 @@ public final class StageRun: @unchecked Sendable {
         package let key: String
         /// Equal for parts that differ only in their constants.
         package let shape: Int
+
+        /// Equal for requests that differ only in their values; nil for one without any.
+        package var keyWithoutValues: String? { key.firstIndex(of: " ").map { String(key[...$0]) } }
     }
 
     package static let partSQL: String = LBX_PART_SQL
