@@ -12,6 +12,8 @@ using Op = LogicalOperatorType;
 
 // More rows than these are held only where DuckDB would hold them too.
 constexpr idx_t STREAMED_ROWS_MAX = 250'000;
+// The estimate takes the row groups for draws from one population. People come and go, so theirs is several times low.
+constexpr idx_t LARGE_KEY_VALUES_MIN = 4096;
 
 // The other fast paths read documents and nested columns by their paths, and keep those.
 bool HasPaths(const LogicalType &type) {
@@ -28,7 +30,8 @@ const Column *Translator::Compute(const Block &block, const Expression &expressi
 }
 
 bool Translator::IsLargeKey(const Column &column) const {
-	return !column.name.empty() && !column.type.IsTemporal() && column.distinct >= search.options.derived_rows_min;
+	return !column.name.empty() && !column.type.IsTemporal() &&
+	       column.distinct >= MinValue<idx_t>(search.options.derived_rows_min, LARGE_KEY_VALUES_MIN);
 }
 
 Block Translator::Lifted(Block block, const Column *rows) {
