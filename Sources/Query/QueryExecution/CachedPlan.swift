@@ -160,9 +160,10 @@ package final class CachedPlan: QueryPlan, SampleQuery {
                 && query.planOpen(rowsMax: ExecutionLimits.openPlanRowsMax, &openVersion)
             // Unless it is replaced below, a plan that holds values must not run with others.
             if hasOldState || hasGrown || !isOpen && !isSame && (isRouted || boundValues != nil) { query.expire() }
-            guard let known, isRouted else { return false }
+            // A query that cannot be bound without its values, as a series' bounds, has had no facts so far.
+            guard known == nil ? hasParameters && kind == .select : isRouted else { return false }
             // An open plan must not be replaced by one for these values.
-            let kept = known.readsOnlyDatasets ? known.dependencies : nil
+            let kept = known?.readsOnlyDatasets == true ? known?.dependencies : nil
             return try connection.binding(part) { query.rebind(keeping: kept, mayReplace: !isOpen) }
         }
         if isBound, fresh == nil, !isOpen { checkReuse(for: given, on: connection) }

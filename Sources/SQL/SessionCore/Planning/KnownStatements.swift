@@ -181,7 +181,11 @@ struct KnownStatements {
         guard let inner = try? await session.plan(parsed, StatementText(sql: sql), types), inner.gives(prepared.outcome)
         else { return nil }
         if plan.isForIndex { return if case .point? = inner.sessionPlan { inner } else { nil } }
-        return inner.enginePlan != nil && inner.sessionPlan?.isForAll == true ? inner : nil
+        // Without the facts of its description a query has no result cache, and is not checked.
+        guard let own = inner.enginePlan?.description, let given = prepared.enginePlan?.description,
+            (own.datasetFacts ?? own.tableFacts) != nil || (given.datasetFacts ?? given.tableFacts) == nil
+        else { return nil }
+        return inner.sessionPlan?.isForAll == true ? inner : nil
     }
 }
 
