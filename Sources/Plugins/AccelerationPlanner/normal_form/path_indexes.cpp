@@ -118,6 +118,26 @@ void OfferConditionsOf(RuleContext &context, LogicalGet &scan, const vector<Boun
 	}
 }
 
+// DuckDB leaves a condition that can fail above the projection of a subquery or view. That also keeps it from the rows
+// that a policy hides, so a restricted user's stays there. False if no scan is below.
+bool OfferThroughProjections(RuleContext &context, LogicalOperator &input, const vector<Bound> &conditions) {
+	if (ScanOf(input)) {
+		return OfferConditionsOf(context, input.Cast<LogicalGet>(), conditions), true;
+	} else if (input.type != LogicalOperatorType::LOGICAL_PROJECTION || context.state.facts->is_restricted) {
+		return false;
+	}
+	vector<Bound> below;
+	for (auto &condition : conditions) {
+		bool is_of_columns = true;
+		ReplaceColumns(below.emplace_back(condition->Copy()), [&](auto &column) {
+			is_of_columns &= ColumnOf(*input.expressions[column.binding.column_index]) != nullptr;
+			return input.expressions[column.binding.column_index]->Copy();
+		});
+		below.resize(below.size() - !is_of_columns);
+	}
+	return OfferThroughProjections(context, *input.children[0], below);
+}
+
 // The kernels test all rows before the scan starts. Below a limit or a join it may need only a few of them.
 void OfferConditionsBelow(RuleContext &context, LogicalOperator &op) {
 	if (ScanOf(op)) {
@@ -125,8 +145,8 @@ void OfferConditionsBelow(RuleContext &context, LogicalOperator &op) {
 	}
 	switch (op.type) {
 	case LogicalOperatorType::LOGICAL_FILTER:
-		if (ScanOf(*op.children[0])) {
-			return OfferConditionsOf(context, op.children[0]->Cast<LogicalGet>(), op.expressions);
+		if (OfferThroughProjections(context, *op.children[0], op.expressions)) {
+			return;
 		}
 		[[fallthrough]];
 	case LogicalOperatorType::LOGICAL_PROJECTION:

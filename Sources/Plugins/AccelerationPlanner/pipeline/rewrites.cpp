@@ -203,7 +203,7 @@ constexpr Rewrite REWRITES[] = {
 
 	{Phase::OPTIMIZED, FAST_PATH, "index on a path", OfferPathsToIndexes, KEEPS,
      "A scan that picks values of a map's key, or of a list's entry, may find its rows through an automatic index."},
-	{Phase::OPTIMIZED, RULE, "kept conditions", OfferConditions, KEEPS,
+	{Phase::OPTIMIZED, FAST_PATH, "kept conditions", OfferConditions, KEEPS,
      "A scan that returns rows computes a condition on texts only for the rows that no earlier statement has tested."},
 	// The plan cannot be copied afterwards.
 	{Phase::OPTIMIZED, FAST_PATH, KEY_SETS, PlanKeySets, KEEPS,
