@@ -9,6 +9,7 @@
 #include "duckdb/main/connection.hpp"
 #include "duckdb/parser/expression/subquery_expression.hpp"
 #include "duckdb/parser/parsed_expression_iterator.hpp"
+#include "duckdb/planner/binder.hpp"
 
 #include <set>
 
@@ -117,6 +118,10 @@ static auto Watched(ClientContext &context, const string &name, const BINDERS &b
 // Without a replacement the engine goes on to the function's plain binder.
 static unique_ptr<TableRef> ReplaceWatched(ClientContext &context, TableFunctionBindInput &input) {
 	auto replace = Watched(context, input.table_function.name, replacers);
+	// pragma_table_info() keeps a reference to a catalog entry, which lives only as long as the transaction.
+	if (!replace && input.binder) {
+		input.binder->SetAlwaysRequireRebind();
+	}
 	return replace ? replace(context, input) : nullptr;
 }
 

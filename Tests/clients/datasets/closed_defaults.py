@@ -193,6 +193,9 @@ with server:
             for _ in range(4):
                 equal(value(bob, f"SELECT count(*) FROM {name} WHERE note::int = 7"), 2)
                 equal(value(bob, f"SELECT sum(note::int) FROM {name}"), 14)
+            fails(bob, "42501", f"SELECT stats(note) FROM {name}")
+            # A policy restricts ana, so her statements bind their own copies of views.
+            fails(ana, "42501", *(f"SELECT * FROM pragma_{kind}('{name}')" for kind in ("table_info", "show")))
         admin.execute("""CREATE VIEW barred AS SELECT id, note FROM copied JOIN firms USING (firm);
             GRANT SELECT ON barred TO bob; ALTER VIEW barred SET (security_barrier = true)""")
         bob.execute("CREATE MATERIALIZED VIEW sevens AS SELECT id FROM barred WHERE note::int = 7")

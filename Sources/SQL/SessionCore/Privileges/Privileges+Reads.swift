@@ -9,8 +9,12 @@ internal import TableEngine
 internal import Visitors
 
 extension Privileges {
-    /// DuckDB's functions that read whatever a text names. The text may be another each time, so they need the right to read everything.
-    static let readersByText = ["query", "query_table", "json_execute_serialized_sql", "json_serialize_plan"]
+    /// DuckDB's functions that read whatever a text names, or tell of rows that a query leaves out. They need the right
+    /// to read everything.
+    static let readersByText = [
+        "query", "query_table", "json_execute_serialized_sql", "json_serialize_plan", "stats", "pragma_table_info",
+        "pragma_show",
+    ]
     /// Those that change the engine for all its users, or show their statements.
     static let ofAdministrators: [String] = [
         "enable_logging", "disable_logging", "enable_profiling", "disable_profiling", "duckdb_logs",
