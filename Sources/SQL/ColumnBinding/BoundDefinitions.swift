@@ -34,6 +34,7 @@ package struct BoundDefinitions: Sendable {
     /// Why a view is invalid. One over a mirror was rewritten when it became so.
     package func failure(of view: ViewDefinition) -> String? {
         if let reason = ColumnBindings.failure(writtenIn: view.sql) { return reason }
+        if let error = view.displacement(in: catalog) { return error.message }
         let bindings: ColumnBindings = bindings(of: view)
         let dropped: DatasetName? = bindings.relations.first {
             relation($0) == nil && catalog.lookup(schema: $0.schema, name: $0.name) == nil
@@ -100,6 +101,19 @@ package struct BoundDefinitions: Sendable {
 extension ViewDefinition {
     /// As an error names it.
     package var title: String { "view \"\(name)\"" }
+
+    /// Not nil if a table or view has taken the name of one of its datasets. Grants and policies are found through
+    /// `reads`, so none would apply to that relation.
+    package func displacement(in catalog: TableCatalog) -> LeibrixError? {
+        let taken: DatasetName? = ColumnBindings(markedIn: sql)?.relations.first { dataset in
+            catalog.lookup(schema: dataset.schema, name: dataset.name).map { !reads.contains($0.id) } ?? false
+        }
+        return taken.map {
+            LeibrixError(
+                .undefinedRelation, "\(title) is invalid: its dataset \($0) has gone",
+                hint: "Replace it, or drop it. leibrix.invalid_definitions lists all that are invalid.")
+        }
+    }
 }
 
 extension FunctionDefinition {

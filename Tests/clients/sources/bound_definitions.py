@@ -377,6 +377,11 @@ with postgres("wal_level=logical") as (source, options), server:
         equal(tables.answers(), tables.first)
         server.execute("DROP DATASET people")
         equal([name.rpartition("_")[2] for _, name in invalid(tables.name)], ["correlated", "mine", "whole"])
+        server.execute("CREATE TABLE people AS SELECT 'ana' AS login, 20 AS firm, 20 AS area")
+        with server.connect("ana") as ana:
+            refused(ana, f"TABLE {tables.name}_nested", "42P01", "has gone")
+        equal(len(invalid(tables.name)), 3)
+        server.execute("DROP TABLE people")
         server.execute("CREATE DATASET people FROM pg.datasetmoved_staff")
         server.execute("REFRESH DATASET people")
         equal(tables.answers(), tables.first)

@@ -1,6 +1,7 @@
 // Every query that the engine runs for a user comes by here, also those that are part of a change or a definition.
 package import Base
 package import Catalog
+internal import ColumnBinding
 internal import ControlStore
 internal import DuckDBKit
 internal import SQLSyntax
@@ -88,6 +89,7 @@ extension Privileges {
         let catalog = context.tableCatalog
         let invoker: String? = Visitor.tenant(ofUser: context.login.name) == nil ? context.user.name : nil
         for (view, role) in catalog.readers(from: first, invoker: invoker) {
+            if let error = view.displacement(in: catalog) { throw error }
             if context.users.user(role)?.isAdministrator == true, !view.isInvoker || role != invoker { continue }
             try requireDatasets(behind: view, of: role, named)
             let requester = Requester(roles: roles(ofViewReader: role))
