@@ -368,6 +368,16 @@ with postgres("wal_level=logical") as (source, options), server:
                 refused(block, f"SELECT * FROM {name}", "40001")
 
     @checked
+    def spellings() -> None:
+        """a view keeps its column however it spells its dataset"""
+        tables = Tables("dataset", "spelled")
+        forms = ["{0}_bills *", "ONLY ({0}_bills)", "b: {0}_bills"]
+        for n, form in enumerate(forms):
+            tables.define(f"CREATE VIEW {{0}}_{n} AS SELECT note FROM {form} WHERE id = 1")
+        tables.alter("bills", "RENAME note TO spare", "RENAME pin TO note")
+        equal([rows(server, f"TABLE {tables.name}_{n}") for n in range(3)], [[("plain",)]] * 3)
+
+    @checked
     def renamed_dataset() -> None:
         """a view stays bound when its dataset gets another name, and works again over one that is created anew"""
         tables = Tables("dataset", "moved")

@@ -69,9 +69,15 @@ extension Rewriter {
             guard token(at: first).isName, kind(first - 1) != .dot, kind(index) != .leftParen else { continue }
             if isRelation, !isOperand(first) {
                 let isMeant = last == first ? isInPath && !isHidden : names(last - 2, old.schema)
-                guard isMeant, names(last, old.name) else { continue }
-                let isNamed = isWord(index, "as") || isBareAlias(index)
-                replace(first, index, with: "\(sqlIdentifier(new.schema)).\(sqlIdentifier(new.name))\(isNamed ? "" : " AS \(sqlIdentifier(old.name))")")
+                guard isMeant, names(last, old.name), kind(index) != .colon else { continue }
+                // t *, ONLY (t) and alias: t get the plain form, which alone can be followed by an alias.
+                var (start, alias): (Int, String?) = (first, old.name)
+                if text.isSymbol(token(at: index), "*") { index += 1 }
+                if kind(first - 1) == .leftParen, isWord(first - 2, "only") { (start, index) = (first - 1, index + 1) }
+                if kind(first - 1) == .colon { (start, alias) = (first - 2, text.name(token(at: first - 2))) }
+                if isWord(index, "as") || isBareAlias(index) { alias = nil }
+                let relation: String = "\(sqlIdentifier(new.schema)).\(sqlIdentifier(new.name))"
+                replace(start, index, with: relation + (alias.map { " AS \(sqlIdentifier($0))" } ?? ""))
             } else if let place = stride(from: first, to: last - 3, by: 2).first(where: { names($0, old.schema) && names($0 + 2, old.name) }) {
                 // schema.relation.column
                 let end = index

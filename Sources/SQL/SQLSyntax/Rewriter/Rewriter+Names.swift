@@ -51,6 +51,8 @@ extension Rewriter {
 
     /// Whether what begins at the token is an item of FROM.
     func isRelation(_ first: Int) -> Bool {
+        // FROM alias: relation
+        if kind(first - 1) == .colon { return token(at: first - 2).isName && isRelation(first - 2) }
         var place = first - 1
         while kind(place) == .leftParen { place -= 1 }
         guard kind(place) == .comma, place == first - 1 else { return ["from", "join", "table", "lateral", "only"].contains { isWord(place, $0) } }
