@@ -14,7 +14,8 @@ extension QueryPlanner {
         _ parsed: ParsedQuery, _ range: Range<Int>? = nil, _ types: [DataType?],
         _ plan: (ParsedQuery) async throws(LeibrixError) -> T
     ) async throws(LeibrixError) -> T {
-        try await context.awaitingNewColumns(for: parsed) { () async throws(LeibrixError) in
+        try context.names.refuseOnlyOfPartitioned(in: parsed.text, range)
+        return try await context.awaitingNewColumns(for: parsed) { () async throws(LeibrixError) in
             try await planWithAnalysis(parsed, range, types, plan)
         }
     }

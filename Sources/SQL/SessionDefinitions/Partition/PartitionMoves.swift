@@ -23,7 +23,9 @@ struct PartitionMoves: StatementWork {
                 schemas.contains($0.schema) && $0.partition.flatMap { catalog.table($0.table) }.map { schemas.contains($0.schema) } == false
             }
             try await context.run(strays.map { "DROP TABLE IF EXISTS \($0.quotedName) CASCADE" })
-        case .truncate(let truncate): return try await self.truncate(truncate)
+        case .truncate(let truncate):
+            try context.names.refuseOnlyOfPartitioned(in: parsed.text)
+            return try await self.truncate(truncate)
         case .alter(let alter) where alter.actions.count == 1:
             switch alter.actions[0] {
             case .detachPartition(let name): try await detach(name, from: alter.name)
