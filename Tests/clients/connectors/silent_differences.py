@@ -106,6 +106,17 @@ with running:
               ["it reads a partitioned table with ONLY, and so none of its rows"])
 
     @checked
+    def encodings():
+        """COPY converts a client's text once, and binary results are not converted"""
+        link = server.connect()
+        link.execute("CREATE TABLE latin (t text)")
+        link.execute("SET client_encoding = LATIN1")
+        with link.cursor().copy("COPY latin FROM STDIN") as copy:
+            copy.write(b"\xe9\n")
+        equal(server.rows("TABLE latin"), [("é",)])
+        equal(failure(link.cursor(binary=True).execute, "SELECT 50089").sqlstate, "0A000")
+
+    @checked
     def digits():
         """a sink keeps all digits of a numeric, or stops"""
         source.execute("CREATE TABLE rates (id int PRIMARY KEY, x numeric)")

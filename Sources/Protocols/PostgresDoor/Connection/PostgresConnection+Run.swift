@@ -9,6 +9,7 @@ extension PostgresConnection {
     /// Runs a portal, or goes on with it. `rowsMax` 0 is all rows; `describes` sends RowDescription first.
     func run(_ portal: Portal, rowsMax: Int, describes: Bool) throws(LeibrixError) -> Step<Void> {
         guard let session else { return .done }
+        if recoder != nil { try refuseBinary(portal) }
         switch portal.statement.outcome {
         case .empty: return .done(output.emptyQueryResponse())
         case .command:
@@ -102,6 +103,19 @@ extension PostgresConnection {
             try refuseRerun(portal)
             try await copyIn(portal, format, columns)
         }
+    }
+
+    /// The recoder knows no types, and would change the bytes of a number that happen to be UTF-8.
+    private func refuseBinary(_ portal: Portal) throws(LeibrixError) {
+        let isBinary: Bool =
+            switch portal.statement.outcome {
+            case .copyOut(let format, _), .copyIn(let format, _): format.kind == .binary && format.arrow == nil
+            default: portal.formats.contains(.binary)
+            }
+        guard isBinary else { return }
+        throw LeibrixError(
+            .notSupported, "the binary format is not supported with this client_encoding",
+            hint: "SET client_encoding TO 'UTF8', or use the text format.")
     }
 
     private func refuseRerun(_ portal: Portal) throws(LeibrixError) {

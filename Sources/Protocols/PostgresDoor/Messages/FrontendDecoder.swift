@@ -103,9 +103,8 @@ public enum FrontendDecoder {
         case UInt8(ascii: "S"): return .sync
         case UInt8(ascii: "H"): return .flush
         case UInt8(ascii: "X"): return .terminate
-        case UInt8(ascii: "d"):
-            let data = reader.rest()
-            return .copyData(try reader.decoded(data))
+        // CopyReader converts the text, by the encoding of its COPY.
+        case UInt8(ascii: "d"): return .copyData(reader.rest())
         case UInt8(ascii: "c"): return .copyDone
         case UInt8(ascii: "f"): return .copyFail(try reader.string())
         case UInt8(ascii: "F"):
