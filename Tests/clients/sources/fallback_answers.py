@@ -243,6 +243,16 @@ def collated():
     equal(fallback.execute(counted, ["Zeta", 0]).fetchall(), [(1, 1)])
 
 
+def dates_as_timestamps():
+    """a timestamp is not cut to the dates that one file has"""
+    os.makedirs(f"{folder}/mixed/t")
+    for name, value in ("dates", dt.date(2020, 1, 1)), ("times", dt.datetime(2020, 1, 1, 12)):
+        pq.write_table(pa.table({"v": [value]}), f"{folder}/mixed/t/{name}.parquet")
+    fallback.execute(f"CREATE CATALOG mixed WITH (type = 'parquet', uri = '{folder}/mixed')")
+    fallback.execute("CREATE DATASET mixed FROM mixed.t")
+    equal(fallback.execute("SELECT count(v) FROM mixed WHERE v < '2020-01-01 13:00'").fetchone(), (2,))
+
+
 with (
     postgres() as (database, of_postgres),
     mariadb(MYSQL) as of_mysql,
@@ -273,5 +283,6 @@ with (
             compare(name, *make())
     checked(collated)
     checked(composites)
+    checked(dates_as_timestamps)
 
 done()

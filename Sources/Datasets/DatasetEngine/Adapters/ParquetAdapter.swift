@@ -188,7 +188,10 @@ private struct ParquetReader: Sendable {
             ? "" : ", hive_types = {\(types.joined(separator: ", "))}"
         let options: String = "union_by_name = \(!isUniform), hive_partitioning = \(!folders.isEmpty)\(hive)"
         let scan: String = "read_parquet(\(SQLText.files(try footers.readable(paths))), \(options))"
-        let names: [String] = columns.filter { contradicted.contains($0.foldedName) }.map { sqlIdentifier($0.name) }
+        // DuckDB cuts a condition's constant to each file's own type, which for a timestamp may be a date.
+        let times: [DataType] = isUniform ? [] : [.timestamp, .timestampTZ, .timestampNanos]
+        let unfiltered = columns.filter { contradicted.contains($0.foldedName) || times.contains($0.type) }
+        let names: [String] = unfiltered.map { sqlIdentifier($0.name) }
         guard !names.isEmpty else { return scan }
         return
             "(SELECT * REPLACE (\(names.map { "\(SQLText.withoutPushdown($0)) AS \($0)" }.joined(separator: ", "))) FROM \(scan))"
