@@ -36,6 +36,7 @@ with running:
             "c = %s", "c = %s::text", "c = %s::varchar", "%s::text = c", "c <> %s::text", "c >= %s::text",
             "c = lower(%s)", "c IN (%s::text)", "c IN (%s::text, 'x')", "c IN (SELECT %s::text)", "c IN (SELECT %s)",
             "c BETWEEN %s::text AND 'c'", "coalesce(c, c) = %s::text", "c = ANY (ARRAY[%s::text])",
+            "c || ' ' = %s", "lower(c) = %s", "c LIKE %s || ' '", "starts_with(c, %s)",
             "nullif(c, %s::text) IS NULL", "c IS DISTINCT FROM %s::text", "CASE c WHEN %s::text THEN true END",
         ]
         for table in "keyed", "plain":

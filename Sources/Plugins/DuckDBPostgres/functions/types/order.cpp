@@ -6,6 +6,7 @@
 #include "../text/collation_keys.hpp"
 #include "../time/spans.hpp"
 #include "../json/json.hpp"
+#include "Plugins/DuckDBScan/char_type.hpp"
 #include "nested_order.hpp"
 #include "network.hpp"
 #include "../numeric/open_type.hpp"
@@ -120,7 +121,8 @@ bool PushJsonb(ClientContext &context, Bound &source, const LogicalType &type, C
 
 // Blanks at the end of a constant or parameter mean nothing beside a character(n). The column itself has none, so nothing is pushed there.
 bool TrimBesideChar(ClientContext &context, Bound &source, const LogicalType &type, CollationType) {
-	if (type.id() != LogicalTypeId::VARCHAR || StringType::GetCollation(type) != CHAR_COLLATION || (!source->IsFoldable() && !source->HasParameter())) {
+	// A function passes the collation on without the length: its arguments and result are texts, whose blanks count.
+	if (!CharType::LengthOf(type) || (!source->IsFoldable() && !source->HasParameter())) {
 		return false;
 	}
 	if (source->GetExpressionClass() == ExpressionClass::BOUND_CONSTANT) {
