@@ -87,6 +87,13 @@ with running:
         server.refuses("INSERT INTO members VALUES ('ANN@x')", "row-level security", ann)
 
     @checked
+    def single_bytes():
+        """a dataset has the text of a "char", and not its byte"""
+        source.execute(r"""CREATE TABLE flags (id int, v "char"); INSERT INTO flags VALUES (1, ''), (2, '\310')""")
+        server.run("CREATE DATASET flags FROM shop.flags; REFRESH DATASET flags")
+        same("SELECT id, v::text FROM flags ORDER BY id")
+
+    @checked
     def mirrors():
         """a plain mirror's enum has its order, which a stream refuses; a view of ONLY a partitioned table is skipped"""
         source.execute("""CREATE EXTENSION IF NOT EXISTS citext; CREATE TYPE level AS ENUM ('low', 'high');

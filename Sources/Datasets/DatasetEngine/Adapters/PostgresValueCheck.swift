@@ -21,7 +21,7 @@ struct PostgresValueCheck {
     private typealias Finding = (reason: String, sql: String)
 
     /// Those that the scanner reads as text without a cast, which it cannot write inside a composite.
-    private static let textTypes: Set<String> = ["text", "varchar", "bpchar", "char", "json", "jsonb"]
+    private static let textTypes: Set<String> = ["text", "varchar", "bpchar", "json", "jsonb"]
     private static let hint: String = "Leave it out with a column list, or load a view that casts it, as to text."
 
     private var findings: [(column: String, finding: Finding)] = []

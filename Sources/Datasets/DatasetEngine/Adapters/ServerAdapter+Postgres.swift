@@ -70,6 +70,12 @@ struct PostgresColumn {
 
     var itemAsDouble: String { "\(sqlIdentifier(name))::float8\(isArray ? "[]" : "") AS \(sqlIdentifier(name))" }
 
+    /// The server's select item for a `"char"`. The scanner takes its byte for UTF-8, also the zero of an empty one.
+    var byteAsText: String? {
+        guard type == "\"char\"", !(isDomain && isArray) else { return nil }
+        return "\(sqlIdentifier(name))::text\(isArray ? "[]" : "") AS \(sqlIdentifier(name))"
+    }
+
     /// The scanner takes any precision and scale for a DECIMAL's, also those that none can have.
     func readType(_ scanned: DataType) -> DataType {
         if isLoose, case .decimal = scanned.listDimensions.element { scanned.withElements(.double) } else { scanned }
@@ -183,6 +189,8 @@ extension ServerAdapter {
                 casts[column.name] = "\(sqlIdentifier(column.name))::numeric(38, \(scale)) AS \(sqlIdentifier(column.name))"
             } else if column.isMisread(as: scanned, served: known, isLong: numbers[column.name]?.isLong == true) {
                 casts[column.name] = column.itemAsDouble
+            } else if let item = column.byteAsText, use.mayRead(column.name) {
+                casts[column.name] = item
             } else if let sql = Self.expression(column, known, scanned: scanned) {
                 expressions.append((column.name, sql))
             }
