@@ -319,7 +319,13 @@ private:
 	// The session makes a macro of what a domain asks of its values.
 	void CheckDomain(unique_ptr<ParsedExpression> &expression) {
 		auto named = NamedType(expression->Cast<CastExpression>().cast_type);
-		auto macro = named ? "lbx_domain_" + named->GetTypeName() : string();
+		string prefix = "lbx_domain_";
+		while (named && StringUtil::CIEquals(named->GetTypeName(), "list") && named->GetChildren().size() == 1 &&
+		       named->GetChildren()[0]->GetExpressionClass() == ExpressionClass::TYPE) {
+			named = &named->GetChildren()[0]->Cast<TypeExpression>();
+			prefix = "lbx_domain_elements ";
+		}
+		auto macro = named ? prefix + named->GetTypeName() : string();
 		if (named && FindMacro(*context, macro, CatalogType::MACRO_ENTRY)) {
 			expression = Wrapped(macro.c_str(), std::move(expression));
 		}

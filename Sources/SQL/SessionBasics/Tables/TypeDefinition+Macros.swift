@@ -28,11 +28,15 @@ extension TypeDefinition {
                 "CREATE OR REPLACE MACRO \(Self.macro(name))(\"value\") AS \(checkingMacro == nil ? "" : checked)(\(fitting))"
             )
         }
-        guard let checkingMacro, let elementsMacro else { return }
+        for name in engineNames { try connection.makeDialectMacro(arrayCastMacro(Self.macro("elements " + name))) }
+    }
+
+    /// Makes or drops the macro that the dialect puts around every cast to an array of this type.
+    private func arrayCastMacro(_ macro: String) -> String {
+        guard let checkingMacro else { return "DROP MACRO " + macro }
         let elements = if case .list = storedType { "items" } else { "pg_catalog.lbx_flat(items)" }
-        try connection.makeDialectMacro(
-            "CREATE OR REPLACE MACRO \(elementsMacro)(items) AS CASE WHEN len(list_transform(\(elements), lambda item: \(checkingMacro)(item))) >= 0 THEN items END"
-        )
+        let checked: String = "list_transform(\(elements), lambda item: \(checkingMacro)(item))"
+        return "CREATE OR REPLACE MACRO \(macro)(items) AS CASE WHEN len(\(checked)) >= 0 THEN items END"
     }
 
     /// Makes or drops that macro, which the dialect puts around every cast to a type of this name.

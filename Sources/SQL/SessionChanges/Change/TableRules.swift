@@ -1,5 +1,6 @@
 internal import Base
 package import Catalog
+internal import Columnar
 internal import SQLSyntax
 package import SessionCore
 
@@ -59,11 +60,32 @@ package struct TableRules: StatementWork {
         return PartitionText(catalog: context.tableCatalog, table: table).rows(of: partition)
     }
 
+    /// The engine's structure has neither the lengths nor the domains of a composite type's fields.
+    private func fieldChecks(of column: TableColumn) -> [CheckConstraint] {
+        let catalog = context.tableCatalog
+        guard case .structure = column.type, let type = column.userType.flatMap(catalog.type) else { return [] }
+        let row: String = sqlIdentifier(column.name)
+        var conditions: [String] = []
+        for field in type.fields {
+            let value: String = "(\(row)).\(sqlIdentifier(field.name))"
+            if field.type == .varchar, field.modifier != .anyLength, case .length(let length)? = field.modifier {
+                let message = "\(ErrorCode.constraint.rawValue)/22001: value too long for type \(field.declaredType)"
+                conditions.append(
+                    "CASE WHEN length(rtrim(\(value), ' ')) > \(length) THEN error('\(message)') ELSE true END")
+            }
+            if let macro = field.userType.flatMap(catalog.type).map(catalog.withInherited)?.checkingMacro {
+                conditions.append("CASE WHEN num_nulls(\(row)) = 0 THEN num_nulls(\(macro)(\(value))) END >= 0")
+            }
+        }
+        return conditions.map { CheckConstraint(id: type.id, name: type.name, sql: $0) }
+    }
+
     /// A table with what the domains of its columns ask of rows, for whoever writes some.
     package func withDomains(_ table: TableDefinition) -> TableDefinition {
         guard table.columns.contains(where: { $0.namedType != nil }) else { return table }
         let catalog = context.tableCatalog
         var table = table
+        table.checks += table.columns.flatMap { fieldChecks(of: $0) }
         for place in table.columns.indices {
             guard let type = table.columns[place].namedType.flatMap(catalog.type).map(catalog.withInherited),
                 let domain = type.domain
