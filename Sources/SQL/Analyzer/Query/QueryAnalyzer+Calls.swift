@@ -61,6 +61,7 @@ extension QueryAnalyzer {
         let name = names.last ?? ""
         pad(argumentsOf: name, values, clauses, at: position)
         checkStyles(ofCall: name, values)
+        if name.contains("json") { refuseRepeatedKeys(arguments, scope) }
         if name == "text", values.count == 1, values[0].untyped != nil {
             coerce(values[0], to: PostgresOID.text)
             return Typed(oid: PostgresOID.text, .own(name))
@@ -87,6 +88,23 @@ extension QueryAnalyzer {
         if isOneOfThem, values.first?.type?.hasNanoseconds == true { result.type = result.type?.withNanoseconds }
         if name == "unnest" { result.openParameters = values.flatMap(\.openParameters) }
         return result
+    }
+
+    /// For whole rows that become JSON. The engine renames the second column of a name to `name_1`.
+    private mutating func refuseRepeatedKeys(_ arguments: [ExpressionSyntax], _ scope: Scope) {
+        for argument in arguments {
+            let row: [String] =
+                switch argument.kind {
+                case .star(let names, _): names
+                case .column(let names) where names.count == 1 && scope.lacks(names[0]): names
+                default: []
+                }
+            var seen: Set<String> = []
+            for name in scope.relation(row)?.columns?.compactMap(\.name) ?? [] {
+                guard !seen.insert(name.lowercased()).inserted, !namespace.keepsApart(name) else { continue }
+                refuse("a row with two columns \"\(name)\" cannot become JSON", hint: "Give one of them an alias.")
+            }
+        }
     }
 
     mutating func window(_ window: WindowSyntax, _ scope: Scope) {

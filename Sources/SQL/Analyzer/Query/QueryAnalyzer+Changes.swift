@@ -20,7 +20,18 @@ extension QueryAnalyzer {
                 for target in action.targets { assign(expression(target.value, scope), to: column(target, of: table?.columns)) }
             }
         }
+        refuseMisplacedStar(change.returning, others, beside: table?.columns)
         return targets(change.returning, around.adding(all))
+    }
+
+    /// The other relations reach RETURNING whole, each as a column beside those of the changed table.
+    private mutating func refuseMisplacedStar(_ items: [TargetSyntax], _ others: Sources, beside: [AnalyzedColumn]?) {
+        let hasStar = items.contains { if case .star(let names, _) = $0.value.kind { names.isEmpty } else { false } }
+        let isHidden = others.relations.contains { beside?.column(named: $0.name) != nil }
+        guard hasStar, isHidden || !others.moved.isEmpty else { return }
+        refuse(
+            "RETURNING * is not supported beside a join by USING, or a relation that is named like a column",
+            hint: "Name the columns, or join with ON and give the relation another alias.")
     }
 
     private func column(_ target: TargetSyntax, of columns: [AnalyzedColumn]?) -> AnalyzedColumn? { target.isPart ? nil : columns?.column(named: target.name) }

@@ -88,6 +88,7 @@ package struct QueryAnalyzer {
     mutating func assign(_ value: Typed, to column: AnalyzedColumn?) {
         if case .parameter(let number)? = value.untyped, analysis.parameters[number] == nil, column?.type != nil { analysis.assigned.insert(number) }
         coerce(value, to: column?.type?.oid)
+        if let type = column?.type, rules.category(type.oid) == "S" { refuseStyledText(of: [value]) }
         if value.parameter != nil { notePlaced([value]) }
         // The engine's cast in an assignment takes texts for JSON that are none.
         if case .text(let position)? = value.untyped, column?.type?.oid == PostgresOID.json {
