@@ -283,6 +283,20 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """any name survives an export, and each login has a variable of its own"""
+        logins = '"иван"', '"олег"', '"a.b"', "a_b", '"A_b"'
+        for login in logins:
+            server.execute(f"CREATE USER {login} PASSWORD 'p'")
+        server.execute("""CREATE OR REPLACE PAGE "Übersicht" AS 'from=sales.orders'""")
+        files = cli.export()
+        has(files, "default/pages/Übersicht.txt", "default/roles/иван.sql")
+        variables = [text.split("${")[1].split("}")[0] for text in files.values() if "PASSWORD '${" in text]
+        equal(len(set(variables)), len(variables))
+        server.execute(f"DROP USER {', '.join(logins)}")
+        server.execute('DROP PAGE "Übersicht"')
+
+    @checked
+    def _():
         """SHOW CREATE has the statements of the export, without secrets"""
         exported = "".join(cli.export().values())
         for what in (

@@ -24,10 +24,13 @@ package struct SourceFile: Sendable, Equatable {
 
     /// Any name as one part of a path, without dots.
     static func fileName(_ name: String) -> String {
-        PercentEncoding.encoded(name.utf8) { byte in
-            let character = Character(Unicode.Scalar(byte))
-            return byte >= 128 || character.isLetter || character.isNumber || "_-@".contains(character)
-        }
+        name.unicodeScalars.map { scalar -> String in
+            guard scalar.isASCII else { return String(scalar) }
+            return PercentEncoding.encoded(String(scalar).utf8) { byte in
+                let character = Character(Unicode.Scalar(byte))
+                return character.isLetter || character.isNumber || "_-@".contains(character)
+            }
+        }.joined()
     }
 
     /// The model or page that it is; nil for SQL.

@@ -46,12 +46,23 @@ package struct Export: Sendable {
         var introduced: [String] = []
         let text = try SQLText(row.text).withVariables(placeholders, byOption: row.kind.hasOptions) { option, value in
             guard value == Definition.hiddenValue, row.kind.isSecret(option: option) else { return nil }
-            let words: String = [row.tenant, row.kind.rawValue, row.name, option].joined(separator: "_").uppercased()
+            let parts: [String] = [Self.word(row.tenant), row.kind.rawValue.uppercased(), Self.word(row.name)]
+            let words: String = (parts + [option.uppercased()]).joined(separator: "_")
             let name = String(words.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "_" })
             introduced.append(name)
             return "${\(name)}"
         }
         variables += introduced
         return text
+    }
+
+    /// A name as part of a variable's. Two names never give one word, or their objects would share a secret.
+    private static func word(_ name: String) -> String {
+        name.utf8.map { byte -> String in
+            if "abcdefghijklmnopqrstuvwxyz0123456789_".utf8.contains(byte) {
+                return String(Unicode.Scalar(byte)).uppercased()
+            }
+            return (byte < 16 ? "x0" : "x") + String(byte, radix: 16, uppercase: true)
+        }.joined()
     }
 }
