@@ -108,6 +108,15 @@ import Testing
         #expect(steps.prefix(3) == ["BEGIN", "CREATE ROLE dbt", "CREATE SCHEMA s"])
     }
 
+    @Test func aViewsReadersShareWhatItsOwnerGains() throws {
+        let old = """
+            CREATE ROLE o; CREATE ROLE ana; CREATE VIEW pay AS SELECT 1 AS n;
+            CREATE VIEW v AS SELECT n FROM pay; ALTER VIEW v OWNER TO o; GRANT SELECT ON v TO ana;
+            """
+        let lines: [String] = try plan(from: old, to: old + "GRANT SELECT ON pay TO o").accessLines
+        #expect(lines.contains("ana differs the owner of view public.v, o, gets other rights"))
+    }
+
     @Test func aGrantToTheOwnerIsNoChange() throws {
         let owned = "CREATE ROLE dbt; CREATE SCHEMA s AUTHORIZATION dbt;"
         #expect(try plan(from: owned, to: owned + "GRANT USAGE ON SCHEMA s TO dbt").changes.isEmpty)

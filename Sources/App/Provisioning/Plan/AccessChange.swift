@@ -25,7 +25,7 @@ struct AccessReport {
         readers = Readers(old)
         let everybody: String = PrivilegeGrant.everybody
         let roles: [String] = Set((old.keys + Array(new.keys)).filter { $0.family == .role }.map(\.name)).sorted()
-        let causes: [Cause] = planned.compactMap { Cause($0) }
+        let causes: [Cause] = planned.compactMap { Cause($0) } + Cause.ofOwners(old, before, after, readers)
         var common: Set<AccessChange> = []
         for role in [everybody] + roles.filter({ $0 != everybody }) {
             let (had, has) = (before.of(role), after.of(role))
@@ -45,7 +45,7 @@ struct AccessReport {
                     let all = Set(memberships.joined() + owners.flatMap { before.roles(of: $0) })
                     guard cause.roles?.isDisjoint(with: all) != true else { continue }
                     own.append((.differs, cause.text + (isDirect ? "" : ", through \(old[key]?.title ?? key.sql)")))
-                    if !cause.isOnlyReload || readers.isReadByPolicy(cause.object) { narrowed.insert(key) }
+                    if cause.mayNarrow || readers.isReadByPolicy(cause.object) { narrowed.insert(key) }
                 }
             }
             changes += own.filter { !common.contains(AccessChange(role: "PUBLIC", direction: $0, what: $1)) }
@@ -60,7 +60,8 @@ struct AccessReport {
         /// nil for all readers.
         var roles: Set<String>?
         let text: String
-        var isOnlyReload: Bool = false
+        /// False for a dataset's new rows, and for an owner's rights, whose losses are found with that role's.
+        var mayNarrow: Bool = true
 
         private init(_ object: DefinitionKey, _ text: String) { (self.object, self.text) = (object, text) }
 
@@ -71,6 +72,29 @@ struct AccessReport {
                 guard applies[0] != applies[1], let relation = policy.parent else { return nil }
                 return Cause(relation, "\(policy.title) \(applies[1] ? "now applies" : "no longer applies")")
             }
+        }
+
+        /// A view or function may read with its owner's rights, so its readers share what the owner gains.
+        static func ofOwners(_ old: [DefinitionKey: Definition], _ before: Rights, _ after: Rights, _ readers: Readers)
+            -> [Cause]
+        {
+            let lenders: [Definition] = old.values.filter { $0.kind == .view || $0.key.family == .function }
+            var causes: [Cause] = []
+            for case (let owner?, let objects) in Dictionary(grouping: lenders, by: \.owner) {
+                let (had, has) = (before.of(owner), after.of(owner))
+                let policies: [Cause] = all(after.policies, [before.roles(of: owner), after.roles(of: owner)])
+                var opened = Set<DefinitionKey>(has.beyond(had).compactMap(\.object))
+                opened.formUnion(policies.map(\.object))
+                if has.isAdministrator, !had.isAdministrator { opened = Set(old.keys) }
+                for object in objects {
+                    let inputs: Set<DefinitionKey> = readers.withInputs([object.key]).subtracting([object.key])
+                    guard !inputs.isDisjoint(with: opened) else { continue }
+                    var cause = Cause(object.key, "the owner of \(object.title), \(owner), gets other rights")
+                    cause.mayNarrow = false
+                    causes.append(cause)
+                }
+            }
+            return causes.sorted { $0.object < $1.object }
         }
 
         init?(_ change: Change) {
@@ -88,7 +112,7 @@ struct AccessReport {
             } else if (old.isRowSecurityForced == true) != (new.isRowSecurityForced == true) {
                 text = "the row security of \(change.title) changes for its owner"
             } else if change.revision.replaces || change.removes || old.owner != new.owner {
-                (text, isOnlyReload) = ("\(change.title) is redefined", change.revision.action == .reload)
+                (text, mayNarrow) = ("\(change.title) is redefined", change.revision.action != .reload)
             } else {
                 return nil
             }
