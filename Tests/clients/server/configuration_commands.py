@@ -276,6 +276,19 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """neither an error nor a stored definition shows a variable's value"""
+        database = "CREATE CATALOG c WITH (type = 'postgres', uri = 'postgresql://u:${ANA_PASSWORD}@127.0.0.1:1/x')"
+        for text, status in ("CREATE USER u '${ANA_PASSWORD}'", 2), (database, 1):
+            told = cli.run("apply", FILES | {"default/bad.sql": text}, status=status)
+            assert "hidden" not in told, told
+        salted = FILES | {"default/salted.sql": "CREATE VIEW salted AS SELECT md5('${ANA_PASSWORD}') AS h"}
+        cli.run("apply", salted)
+        told = Deployer(program, server.port, LAKE=LAKE, ANA_PASSWORD="new").run("plan", salted, status=DRIFT)
+        assert "change view public.salted" in told and "hidden" not in told, told
+        server.execute("DROP VIEW salted")
+
+    @checked
+    def _():
         """a rollup is seen as soon as it is created"""
         rollup = "CREATE ROLLUP sums ON sales.orders AS SELECT region, sum(id) FROM sales.orders GROUP BY 1"
         cli.run("apply", FILES | {"default/rollup.sql": rollup})

@@ -69,6 +69,20 @@ extension SQLText {
     }
 }
 
+extension String {
+    /// Wherever no letter or digit adjoins it.
+    func replacingWord(_ word: String, with other: String) -> String {
+        let parts: [Substring] = split(separator: word, omittingEmptySubsequences: false)
+        var result = String(parts.first ?? "")
+        for (before, after) in zip(parts, parts.dropFirst()) {
+            let neighbours: [Character] = [before.last, after.first].compactMap { $0 }
+            result += neighbours.contains(where: { $0.isLetter || $0.isNumber }) ? word : other
+            result += String(after)
+        }
+        return result
+    }
+}
+
 extension Definition.Kind {
     var hasOptions: Bool { [.tenant, .role, .catalog, .dataset, .mirror, .source, .lookupTable, .sink].contains(self) }
 

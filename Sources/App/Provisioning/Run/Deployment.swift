@@ -131,6 +131,22 @@ package final class Deployment {
         return try names.map { (tenant) throws(LeibrixError) in try plan(tenant, files[tenant], options) }
     }
 
+    /// The parser, the server and a source's client all quote what they refuse, which may be a variable's value.
+    package func hidingVariables(in error: LeibrixError) -> LeibrixError {
+        let files: [SourceFile] = ((try? folder.tenants()) ?? [:]).values.flatMap { $0 }
+        var hidden: LeibrixError = error
+        // One value may be a part of another.
+        for (name, value) in variables.sorted(by: { $0.value.count > $1.value.count }) where !value.isEmpty {
+            let written: String = "${\(name)}"
+            guard files.contains(where: { $0.text.contains(written) }) else { continue }
+            for spelling in [String(sqlString(value).dropFirst().dropLast()), value] {
+                hidden.message = hidden.message.replacingWord(spelling, with: written)
+                hidden.hint = hidden.hint?.replacingWord(spelling, with: written)
+            }
+        }
+        return hidden
+    }
+
     func replan(_ tenant: String, _ options: PlanOptions) throws(LeibrixError) -> Planned {
         try refresh()
         return try plan(tenant, try folder.tenants()[tenant], options)

@@ -15,7 +15,7 @@ package enum PlanReport {
                     + (change.interruptsServing ? ", whose old rows stop serving when the rights change" : ""))
             guard let new = change.new else { continue }
             if change.revision.replaces || change.removes, ![.model, .page].contains(new.kind), let old = change.old {
-                lines += old.statements.map { indented("was: " + shown($0, of: new, files)) }
+                lines += former(old, of: new, files).map { indented("was: " + $0) }
             }
             let statements: [String] =
                 [.model, .page].contains(new.kind) ? [] : change.drop + change.put + change.attach
@@ -43,6 +43,18 @@ package enum PlanReport {
         }
         return (isDone ? "Applied: " : "Plan: ") + counts.joined(separator: ", ")
             + (kept > 0 ? "; \(kept) not in the files." : ".")
+    }
+
+    /// Nothing if the stored text may have an earlier value of a variable, which no option marks as one.
+    private static func former(_ old: Definition, of new: Definition, _ files: TenantConfiguration) -> [String] {
+        let before: [String] = old.statements.map { shown($0, of: new, files) }
+        let after: [String] = new.statements.map { shown($0, of: new, files) }
+        let unmarked: [Placeholder] = (files.placeholders[new.fileKey] ?? []).filter { $0.option == nil }
+        for written in unmarked.map({ sqlString($0.written) }) {
+            let isUsed: Bool = after.contains { $0.contains(written) }
+            if isUsed, !before.contains(where: { $0.contains(written) }) { return [] }
+        }
+        return before
     }
 
     private static func shown(_ statement: String, of object: Definition, _ files: TenantConfiguration) -> String {

@@ -49,7 +49,10 @@ enum PlanCommand: Command {
     }
 
     static func show(_ deployment: Deployment, _ options: PlanOptions) throws(LeibrixError) -> [Deployment.Planned] {
-        let plans: [Deployment.Planned] = try deployment.plan(options)
+        let plans: [Deployment.Planned]
+        do throws(LeibrixError) { plans = try deployment.plan(options) } catch {
+            throw deployment.hidingVariables(in: error)
+        }
         for planned in plans { Console.write(PlanReport.text(planned.plan, planned.files)) }
         return plans
     }
@@ -68,7 +71,9 @@ enum ApplyCommand: Command {
     static func run(_ arguments: Arguments) throws(LeibrixError) -> Int32 {
         let (deployment, options) = (try deployment(arguments), PlanCommand.options(arguments))
         let plans: [Deployment.Planned] = try PlanCommand.show(deployment, options)
-        try deployment.apply(plans, options, discardsState: arguments.has("discard-state"))
+        do throws(LeibrixError) {
+            try deployment.apply(plans, options, discardsState: arguments.has("discard-state"))
+        } catch { throw deployment.hidingVariables(in: error) }
         Console.line(PlanReport.summary(plans.map(\.plan), isDone: true))
         return 0
     }
