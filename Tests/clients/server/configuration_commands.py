@@ -263,6 +263,14 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """a view follows the columns of what it reads in the same run"""
+        typed = "CREATE FUNCTION f() RETURNS {} LANGUAGE sql AS 'SELECT 1'; CREATE VIEW typed AS SELECT f() AS n".format
+        for result in "int", "bigint":
+            cli.run("apply", FILES | {"default/typed.sql": typed(result)})
+        server.execute("DROP VIEW typed; DROP FUNCTION f()")
+
+    @checked
+    def _():
         """a file that is wrong is named with its line, before anything changes"""
         for text, words in [
             ("CREATE ROLE a;\nCREATE TABLE t (n int)", ["default/bad.sql:2", "migration tool"]),

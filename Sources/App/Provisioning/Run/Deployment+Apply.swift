@@ -22,8 +22,12 @@ extension Deployment {
                 try awaitLoads(of: planned)
                 rest = try replan(planned.plan.tenant, options)
             }
-            // One REVOKE may have taken more than it named, so a second plan can have grants left.
-            if !rest.plan.changes.isEmpty, rest.plan.changes.allSatisfy({ $0.verb == .change && !$0.removes }) {
+            // One REVOKE may have taken more than it named, so a second plan can have grants left. It also has the
+            // views whose columns have changed with what they read.
+            let isSafe = { (change: Change) -> Bool in
+                change.verb == .change && (!change.removes || change.old?.kind == .view)
+            }
+            if !rest.plan.changes.isEmpty, rest.plan.changes.allSatisfy(isSafe) {
                 try run(rest)
                 rest = try replan(planned.plan.tenant, options)
             }
