@@ -18,6 +18,8 @@ struct DatasetState: Sendable {
     var polls: Int64 = 0
     /// Of the last refresh; nil after one that succeeded.
     var failure: LeibrixError?
+    /// An instance has rejected `published`, and shows an older snapshot or none.
+    var isUnpublished: Bool = false
     /// `failure` is that of a new definition, and says nothing of the rows that are served.
     var hasOnlyFailedReplacement: Bool = false
     /// When a refresh last succeeded in this process.

@@ -117,7 +117,7 @@ extension DatasetEngine {
         }
         defer { withExtendedLifetime((old, renamed)) { updateAccelerator() } }
         try store.commit(writes)
-        let result = publishing.withLock { _ in
+        publishing.withLock { _ in
             let (snapshot, executors) = state.withLock { state in
                 // Not `new`: pins and waiters have changed since.
                 var moved = state.datasets.removeValue(forKey: key)?.renamed(target.name)
@@ -125,14 +125,11 @@ extension DatasetEngine {
                 state.datasets[target] = moved
                 return (moved?.published, state.executors(of: key.tenant))
             }
-            return Self.caught { () throws(LeibrixError) in
-                guard let snapshot else { return }
-                for executor in executors {
-                    try executor.catalog.publish([.drop(dataset: key.name), .put(dataset: target.name, snapshot)])
-                }
+            guard let snapshot else { return }
+            for executor in executors {
+                publish([.drop(dataset: key.name), .put(dataset: target.name, snapshot)], to: executor)
             }
         }
-        if case .failure(let error) = result { Log.error("dataset.publish", .text("error", error.description)) }
     }
 }
 

@@ -196,7 +196,8 @@ extension DatasetEngine {
         hasLoaded: Bool = false, isRetried: Bool = true
     ) {
         let now = steadyMS
-        let result: Result<Void, LeibrixError> = result.mapError { error in
+        let shown: Result<Void, LeibrixError> = result.flatMap { FailedPublications(engine: self).retry(key) }
+        let result: Result<Void, LeibrixError> = shown.mapError { error in
             var error = error
             error.message.replace("dataset \"\(key.name)\"", with: "dataset \"\(state.withLock { $0.label(key) })\"")
             return error

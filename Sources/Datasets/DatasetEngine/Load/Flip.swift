@@ -220,6 +220,7 @@ extension DatasetEngine {
             return try executor.catalog.publish(changes)
         } catch {
             Log.error("dataset.publish", .text("error", error.description))
+            FailedPublications(engine: self).note(changes, tenant: executor.tenant)
             return nil
         }
     }

@@ -43,10 +43,31 @@ final class BoundViews: PublicationFilter {
                 let outdated: [View] = views.values.filter { Self.text(of: $0, next, overlay: token) != $0.published }
                 if !outdated.isEmpty { _ = try apply(Publication(outdated.map(Self.conflict), overlay: token)) }
             }
-            let version: UInt64 = try apply(amended)
+            let version: UInt64
+            do throws(LeibrixError) { version = try apply(amended) } catch {
+                guard publication.overlay == 0 else { throw error }
+                amended.changes = amended.changes.map { Self.accepted($0, next, apply) }
+                version = try apply(amended)
+            }
             state = next
             return version
         }
+    }
+
+    /// A view whose rewritten text the engine rejects fails by itself, and does not hold its dataset back.
+    private static func accepted(
+        _ change: RelationChange, _ state: State, _ apply: (Publication) throws(LeibrixError) -> UInt64
+    ) -> RelationChange {
+        guard case .view(let schema, let name, let text) = change, state.views[change.relation.folded]?.query != text
+        else { return change }
+        // An overlay that ends with its own publication is parsed, and shown to nobody.
+        var trial = Publication([change], overlay: .max)
+        trial.ended = .max
+        if (try? apply(trial)) != nil { return change }
+        let error = LeibrixError(
+            .notSupported, "view \"\(name)\" is invalid: it cannot follow the columns of its dataset",
+            hint: "Replace it, or drop it.")
+        return .view(schema: schema, name: name, query: "SELECT * FROM " + ColumnBindings.failing(error))
     }
 
     private static func changes(for publication: Publication, _ state: inout State) -> [RelationChange] {
