@@ -76,7 +76,8 @@ extension Rewriter {
                 if kind(first - 1) == .leftParen, isWord(first - 2, "only") { (start, index) = (first - 1, index + 1) }
                 if kind(first - 1) == .colon { (start, alias) = (first - 2, text.name(token(at: first - 2))) }
                 if isWord(index, "as") || isBareAlias(index) { alias = nil }
-                let relation: String = "\(sqlIdentifier(new.schema)).\(sqlIdentifier(new.name))"
+                var relation: String = "\(sqlIdentifier(new.schema)).\(sqlIdentifier(new.name))"
+                if let table = queryWord(before: start) { (start, relation) = (table, "SELECT * FROM " + relation) }
                 replace(start, index, with: relation + (alias.map { " AS \(sqlIdentifier($0))" } ?? ""))
             } else if let place = stride(from: first, to: last - 3, by: 2).first(where: { names($0, old.schema) && names($0 + 2, old.name) }) {
                 // schema.relation.column
@@ -85,6 +86,14 @@ extension Rewriter {
                 index = end
             }
         }
+    }
+
+    /// The place of TABLE in the query TABLE [ONLY] t, which takes no alias. Not that of LOCK TABLE and the like.
+    private func queryWord(before relation: Int) -> Int? {
+        let place: Int = isWord(relation - 1, "only") ? relation - 2 : relation - 1
+        guard isWord(place, "table") else { return nil }
+        let leaders: [String] = ["union", "intersect", "except", "all", "distinct"]
+        return kind(place - 1) != .word || leaders.contains { isWord(place - 1, $0) } ? place : nil
     }
 
     /// Of the word behind a relation. In PL/pgSQL, INTO and LOOP may stand there.
