@@ -73,6 +73,14 @@ package struct PolicyText {
         return "EXISTS (SELECT 1 FROM leibrix.\(sqlIdentifier(reason)))"
     }
 
+    /// A dataset's condition while row_security is off. It fails when it is bound.
+    package static func refusal(of dataset: DatasetName) -> String {
+        let error = LeibrixError(
+            .permissionDenied, "query would be affected by row-level security policy for dataset \"\(dataset)\"",
+            hint: "SET row_security = on.")
+        return "EXISTS " + ColumnBindings.failing(error)
+    }
+
     /// The part of a dependency that the catalog lacks, in words. nil if the condition can still use it.
     package func loss(of dependency: PolicyDependency) -> String? {
         switch dependency.kind {

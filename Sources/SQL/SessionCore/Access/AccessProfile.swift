@@ -40,7 +40,8 @@ package struct AccessProfile: Sendable {
             if let names = spec.access.rights.decide(.select, for: requester).columns.names {
                 key += JSON(names: ["columns", spec.name] + names).text()
             }
-            guard let condition = Self.condition(on: spec, for: requester, context) else { continue }
+            guard var condition = Self.condition(on: spec, for: requester, context) else { continue }
+            if !context.settings.isOn("row_security") { condition = PolicyText.refusal(of: spec.qualifiedName) }
             // It was read when it was stored. Should it be unreadable now, no row is shown.
             do throws(LeibrixError) { try add(condition, on: spec, context) } catch {
                 try? add("false", on: spec, context)
