@@ -105,6 +105,16 @@ with Server(program, folder) as server:
 
     @checked
     def _():
+        """with row_security off, a dataset's policy is an error"""
+        rita.execute("SET row_security = off")
+        for name in "sales", "notes":
+            error = refusal(rita, f"SELECT sum(id) FROM {name}")
+            equal((error.sqlstate, "would be affected by row-level security" in str(error)), ("42501", True))
+        rita.execute("RESET row_security")
+        equal(value(rita, "SELECT sum(id) FROM sales"), 1)
+
+    @checked
+    def _():
         """a failed message leaves nothing"""
         admin.execute("CREATE SOURCE scans (id int); CREATE DATABASE ledger; CREATE TENANT firm")
         before = rows(admin, DEFINITIONS)
@@ -133,6 +143,27 @@ with Server(program, folder) as server:
         equal(value(rita, "SELECT sum(id) FROM sales"), 1)
         for sql in "DROP INDEX by_kind", "DROP ROLLUP totals":
             assert "does not exist" in str(refusal(admin, sql))
+
+    @checked
+    def _():
+        """nor does one whose wrong statement would have committed the earlier ones"""
+        before = rows(admin, DEFINITIONS)
+        earlier = f"DELETE FROM notes; ALTER POLICY own ON sales USING (true); CREATE CATALOG depot {LAKE}"
+        for sql in [
+            "IMPORT DATASETS FROM typo",
+            "IMPORT DATASETS FROM depot LIMIT TO (typo)",
+            "IMPORT DATASETS FROM depot WITH (typo = 1)",
+            "IMPORT MIRRORS FROM typo",
+            "ALTER DATASET costs RENAME TO sales",
+            "ALTER DATASET typo RENAME TO other",
+            "ALTER DATASET costs SET SCHEMA typo",
+            "CREATE OR REPLACE DATASET costs FROM depot.typo",
+            "ALTER DATASET costs SET (shard_by = 'typo', shards = 2)",
+            "ALTER DATASET costs SET (time_column = 'typo', granularity = 'day')",
+            "REFRESH DATASET typo",
+        ]:
+            assert refusal(admin, f"{earlier}; {sql}").sqlstate != "42601", sql
+            equal((sql, rows(admin, DEFINITIONS), value(admin, "SELECT count(*) FROM notes")), (sql, before, 3))
 
     @checked
     def _():

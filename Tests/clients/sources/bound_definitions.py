@@ -378,6 +378,18 @@ with postgres("wal_level=logical") as (source, options), server:
         equal([rows(server, f"TABLE {tables.name}_{n}") for n in range(3)], [[("plain",)]] * 3)
 
     @checked
+    def unwritable_view() -> None:
+        """a view that cannot be rewritten fails alone, and does not hold its dataset back"""
+        tables = Tables("dataset", "held")
+        tables.define("CREATE VIEW {0}_odd AS SELECT note FROM b: ONLY {0}_bills")
+        tables.alter("bills", "RENAME note TO spare", "RENAME pin TO note")
+        for step in restart, None:
+            refused(server, f"TABLE {tables.name}_odd", "0A000", "is invalid")
+            equal((tables.answers(), columns(server, f"{tables.name}_bills")[3:]), (tables.first, ["spare", "note"]))
+            if step:
+                step()
+
+    @checked
     def renamed_dataset() -> None:
         """a view stays bound when its dataset gets another name, and works again over one that is created anew"""
         tables = Tables("dataset", "moved")
@@ -412,6 +424,13 @@ def upgrade() -> None:
             old.execute("REFRESH DATASET members")
             equal((rows(rita, "TABLE my_sales"), rows(rita, "SELECT my_total()")), ([("retail", 1)], [(1,)]))
             refused(old, "TABLE levels", "42703")
+    with old, old.connect("rita") as rita:
+        old.execute("DROP DATASET members")
+        old.execute("CREATE TABLE members AS SELECT 'rita' AS login, 'online' AS area")
+        refused(rita, "TABLE my_sales", "42P01", "has gone")
+        old.execute("DROP TABLE members")
+        old.execute("CREATE DATASET members FROM lake.members; REFRESH DATASET members")
+        equal(rows(rita, "TABLE my_sales"), [("retail", 1)])
 
 
 done()

@@ -90,6 +90,7 @@ struct AdministrationHandler: StatementWork {
             if ifExists, try context.names.dataset(name) == nil { return missing("dataset", name.last) }
             let dataset = try context.names.requireDataset(name)
             try PolicyGuard(context).refuse(dropOf: dataset)
+            try await DatasetReaders(context: context, dataset: dataset).markBeforeDrop()
             try await datasets.dropDataset(dataset.key)
             try context.showOwnRelations()
             return DatasetReaders(context: context, dataset: dataset).dropWarning

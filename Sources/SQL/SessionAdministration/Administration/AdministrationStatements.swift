@@ -54,7 +54,10 @@ package struct AdministrationStatements: StatementFamily {
             if let done = try await performOnParameter(statement, parsed, context) { return done }
             if let done = try await AccessHandler(context).perform(parsed) { return done }
             let effect: StatementEffect = try statement.effect(in: context)
-            if effect.needsCommit(of: context.work) { try await context.commitEarlierStatements() }
+            if effect.needsCommit(of: context.work) {
+                try await Rehearsal(context).run(statement, parsed)
+                try await context.commitEarlierStatements()
+            }
             try await context.willDefine(parsed.statement)
             let execution: SQLExecution = try await administer(statement, parsed, context)
             if effect == .commits, context.tables?.hasDefined == true || context.work.hasControlChanges {
@@ -63,6 +66,15 @@ package struct AdministrationStatements: StatementFamily {
             return execution
         default: return nil
         }
+    }
+
+    package func prepareCommit(in session: SQLSession) async throws(LeibrixError) -> (any PreparedCommit)? {
+        let context: StatementContext = session.context
+        guard let tables = context.tables, tables.hasDefined, context.server.datasets != nil else { return nil }
+        let claimed: ClaimedNames = try context.server.commitIntents(of: context.user.tenant).claim(newIn: tables) {
+            context.names.isDataset(schema: $0.schema, name: $0.name)
+        }
+        return NewTables(claimed: claimed)
     }
 
     /// nil unless it is GRANT or REVOKE on a parameter.
@@ -90,6 +102,20 @@ package struct AdministrationStatements: StatementFamily {
         case .refreshDataset(let refresh): try await RefreshHandler(context: context).perform(refresh, parsed)
         default: try await AdministrationHandler(context).administer(statement, parsed)
         }
+    }
+}
+
+private struct NewTables: PreparedCommit {
+    let claimed: ClaimedNames
+
+    func finish(isCommitted: Bool) async { claimed.release() }
+    func publish() async throws(LeibrixError) {}
+}
+
+extension StatementContext {
+    /// For a dataset that gets its name at once, without a draft.
+    func claim(dataset name: DatasetName) throws(LeibrixError) -> ClaimedNames {
+        try server.commitIntents(of: user.tenant).claim(datasets: [name], beside: tables)
     }
 }
 

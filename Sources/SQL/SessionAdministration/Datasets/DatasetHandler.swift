@@ -109,36 +109,74 @@ struct DatasetHandler: StatementWork {
         case .replaceCatalog(let name, let options):
             try await datasets.alterCatalog(name.name, options: options.map(\.spec), replacesAll: true)
         case .replace(let create):
-            let key = try context.names.createdDataset(create.name).key
-            let (source, options) = (
-                create.source.parts.map(\.name), try DatasetKeyHandler(context: context).options(of: create)
-            )
-            try context.names.requireTail(create.options)
-            if datasets.definition(of: key) == nil {
-                try await datasets.createDataset(key, source: source, options: options, tenant: context.user.tenant)
-            } else {
-                try await datasets.replaceDataset(key, source: source, options: options)
-                if context.work.creates(dataset: key) { try context.showOwnRelations() }
+            if let key = try await replace(create, datasets), context.work.creates(dataset: key) {
+                try context.showOwnRelations()
             }
-        case .rename(let name, let new):
-            let old = try context.names.requireDataset(name)
-            try await rename(old, to: DatasetName(schema: old.schema, name: new.name), at: new.position, datasets)
-        case .move(let name, let schema):
-            let old = try context.names.requireDataset(name)
-            let new = DatasetName(schema: schema.name == "main" ? "public" : schema.name, name: old.name)
-            if new != old { try await rename(old, to: new, at: schema.position, datasets) }
+        case .rename, .move:
+            if let move = try checkedMove(statement) { try await rename(move, datasets) }
         case .comment(let name, let column, let text):
             try await datasets.comment(on: context.names.requireDataset(name).key, column: column?.name, text: text)
         case .showTables, .showCreate, .importDatasets, .importMirrors, .changeKey: break
         }
     }
 
-    private func rename(_ old: DatasetName, to new: DatasetName, at position: Int, _ datasets: any DatasetDefinitions)
-        async throws(LeibrixError)
+    /// See `Rehearsal`. `datasets` have a draft, which the caller takes back.
+    func rehearse(_ statement: DatasetStatement, _ datasets: any DatasetDefinitions) async throws(LeibrixError) {
+        switch statement {
+        case .replace(let create): _ = try await replace(create, datasets)
+        case .rename, .move: _ = try checkedMove(statement)
+        case .importDatasets(let request):
+            _ = try DatasetImport.checkedOptions(of: request, named: nil, context, datasets)
+            _ = try await DatasetImport.listing(for: request, datasets)
+        case .importMirrors(let request) where datasets.catalog(request.source.parts[0].name) == nil:
+            _ = try await datasets.tables(in: request.source)
+        default: break
+        }
+    }
+
+    /// Returns the dataset's key, unless it is a new one.
+    private func replace(_ create: CreateDataset, _ datasets: any DatasetDefinitions) async throws(LeibrixError)
+        -> String?
     {
+        let key = try context.names.createdDataset(create.name).key
+        let (source, options) = (
+            create.source.parts.map(\.name), try DatasetKeyHandler(context: context).options(of: create)
+        )
+        try context.names.requireTail(create.options)
+        guard datasets.definition(of: key) != nil else {
+            try await datasets.createDataset(key, source: source, options: options, tenant: context.user.tenant)
+            return nil
+        }
+        try await datasets.replaceDataset(key, source: source, options: options)
+        return key
+    }
+
+    private typealias Move = (old: DatasetName, new: DatasetName, policies: [AccessChange])
+
+    /// Of RENAME or SET SCHEMA; nil if the dataset stays where it is.
+    private func checkedMove(_ statement: DatasetStatement) throws(LeibrixError) -> Move? {
+        let (old, new, position): (DatasetName, DatasetName, Int)
+        switch statement {
+        case .rename(let name, let other):
+            old = try context.names.requireDataset(name)
+            (new, position) = (DatasetName(schema: old.schema, name: other.name), other.position)
+        case .move(let name, let schema):
+            old = try context.names.requireDataset(name)
+            new = DatasetName(schema: schema.name == "main" ? "public" : schema.name, name: old.name)
+            position = schema.position
+            if new == old { return nil }
+        default: return nil
+        }
         try context.names.requireFree(new, at: position)
         try context.names.requireFreeIndexNames(of: old, in: new.schema)
-        let policies = try PolicyGuard(context).changes(renaming: old, to: new)
+        try DatasetReaders(context: context, dataset: old).requireNoStreams()
+        return (old, new, try PolicyGuard(context).changes(renaming: old, to: new))
+    }
+
+    private func rename(_ move: Move, _ datasets: any DatasetDefinitions) async throws(LeibrixError) {
+        let (old, new, policies) = move
+        let claimed: ClaimedNames = try context.claim(dataset: new)
+        defer { claimed.release() }
         if context.datasetDirectory.dataset(schema: old.schema, name: old.name)?.spec.access.filtersRows == true {
             // A published page's running statement must notice the rename, even if the name is given back meanwhile.
             try await context.server.datasets?.changeAccess(old.key) { $0.version += 1 }

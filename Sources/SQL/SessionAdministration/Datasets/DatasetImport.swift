@@ -31,12 +31,8 @@ struct DatasetImport {
     ) async throws(LeibrixError) {
         (self.context, self.datasets, self.request) = (context, datasets, request)
         keepsDefinitions = try request.keepsDefinitions
-        let ofImport: [String] = ["keep_definitions", DatasetSpec.sourceIndexesOption, CollationImport.option]
-        options = request.options.map(\.spec).filter { named?.contains($0.name) ?? !ofImport.contains($0.name) }
-        if !options.contains(where: { $0.name == "dialect" }) { options.append(SpecOption("dialect", "postgres")) }
-        // A wrong option is the statement's error, not every table's.
-        let asked: DatasetSpec = try DatasetSpec.make(
-            tenant: context.user.tenant, name: catalog, source: [catalog, catalog], options: options)
+        let (checked, asked) = try Self.checkedOptions(of: request, named: named, context, datasets)
+        options = checked
         isRefreshed = asked.refreshMS != nil
         if keepsDefinitions, asked.dialect == .postgres,
             !options.contains(where: { $0.name == PostgresOptions.typesOption })
@@ -46,22 +42,46 @@ struct DatasetImport {
         }
         enums = Dictionary(grouping: try await datasets.enums(of: catalog), by: \.table)
         sourceIndexes = try await request.sourceIndexes(datasets)
-        guard keepsDefinitions, datasets.catalog(catalog)?.type != .postgres else { return }
+    }
+
+    /// The options of each dataset, and what they come to. A wrong one is the statement's error, not every table's.
+    static func checkedOptions(
+        of request: DatasetStatement.Import, named: [String]?, _ context: StatementContext,
+        _ datasets: any DatasetDefinitions
+    ) throws(LeibrixError) -> ([SpecOption], DatasetSpec) {
+        let catalog: String = request.source.parts[0].name
+        let ofImport: [String] = ["keep_definitions", DatasetSpec.sourceIndexesOption, CollationImport.option]
+        var options = request.options.map(\.spec).filter { named?.contains($0.name) ?? !ofImport.contains($0.name) }
+        if !options.contains(where: { $0.name == "dialect" }) { options.append(SpecOption("dialect", "postgres")) }
+        let asked: DatasetSpec = try DatasetSpec.make(
+            tenant: context.user.tenant, name: catalog, source: [catalog, catalog], options: options)
+        guard try request.keepsDefinitions, let type = datasets.catalog(catalog)?.type, type != .postgres else {
+            return (options, asked)
+        }
         throw LeibrixError(
             .invalidOption, "option \"\(named?.first ?? "keep_definitions")\" needs a catalog of type postgres",
             hint: "Leave it out.")
     }
 
-    /// A row for each table, and with keep_definitions for each function.
-    func run(_ control: StatementControl) async throws(LeibrixError) -> [[String?]] {
+    /// The source's tables, and those that the statement chooses.
+    static func listing(for request: DatasetStatement.Import, _ datasets: any DatasetDefinitions)
+        async throws(LeibrixError) -> (tables: [[String]], plan: ImportPlan, items: [ImportPlan.Item])
+    {
         let tables = try await datasets.tables(in: request.source)
         let plan = ImportPlan(
-            datasets.catalog(catalog)?.type ?? .files, namespace: request.source.parts.dropFirst().map(\.name),
+            datasets.catalog(request.source.parts[0].name)?.type ?? .files,
+            namespace: request.source.parts.dropFirst().map(\.name),
             schema: request.schema.flatMap { $0.name == "main" ? nil : $0.name } ?? TableCatalog.publicSchema,
             keepsNamespaces: request.schema == nil)
         let items: [ImportPlan.Item] = try plan.items(
             tables, limitTo: request.limitTo.map { $0.parts.map(\.name) },
             except: request.except.map { $0.parts.map(\.name) })
+        return (tables, plan, items)
+    }
+
+    /// A row for each table, and with keep_definitions for each function.
+    func run(_ control: StatementControl) async throws(LeibrixError) -> [[String?]] {
+        let (tables, plan, items) = try await Self.listing(for: request, datasets)
         let viewPaths: Set<[String]> = keepsDefinitions ? try await viewPaths(control) : []
         func isView(_ item: ImportPlan.Item) -> Bool { viewPaths.contains(DefinitionImport.path(item.table)) }
         var rows: [ImportRow] = try await CollationImport(context: context, datasets: datasets, request: request).run(
@@ -221,6 +241,8 @@ struct DatasetImport {
             ])
         }
         try context.names.requireFree(name, at: request.source.position)
+        let claimed: ClaimedNames = try context.claim(dataset: name)
+        defer { claimed.release() }
         let readers = DatasetSpec.readersOption(in: name.schema, creator: context.user.name, context.tableCatalog)
         try await datasets.importDataset(
             name.key, source: [catalog] + table, options: options + [readers], dependsOnRowsOnly: isCopy)

@@ -44,18 +44,38 @@ struct DatasetReaders {
             hint: "They work again once a dataset has this name and their columns.", sqlState: "01000")
     }
 
-    /// Rewrites the views for a new name, in the statement's transaction. A stream's stored plan cannot follow.
-    func follow(to new: DatasetName) async throws(LeibrixError) {
-        if let stream = streams.first {
-            throw LeibrixError(.objectInUse, "dataset \"\(dataset)\" is read by \(stream)", hint: "Drop that first.")
+    /// A view of a release before 0.9 has no mark, without which a table could take the dataset's place in it.
+    func markBeforeDrop() async throws(LeibrixError) {
+        let unmarked: [ViewDefinition] = views.filter { ColumnBindings(markedIn: $0.sql) == nil }
+        guard !unmarked.isEmpty else { return }
+        let all: [RelationColumns] = context.datasetDirectory.all.map {
+            RelationColumns($0, names: $0.knownColumns.map(\.name))
         }
-        let ids = views.map(\.id)
-        guard !ids.isEmpty else { return }
+        // In front, since a dialect's mark must end the text.
+        try await rewrite(unmarked) { $0.sql = ColumnBindings(ofView: $0.sql, among: all).mark + $0.sql }
+    }
+
+    /// A stream's stored plan cannot follow a new name.
+    func requireNoStreams() throws(LeibrixError) {
+        guard let stream = streams.first else { return }
+        throw LeibrixError(.objectInUse, "dataset \"\(dataset)\" is read by \(stream)", hint: "Drop that first.")
+    }
+
+    /// Rewrites the views for a new name, in the statement's transaction.
+    func follow(to new: DatasetName) async throws(LeibrixError) {
+        try await rewrite(views) { view in
+            view.sql = ColumnBindings.renaming(dataset, to: new, markedIn: renamed(view.sql, to: new))
+            view.definition = renamed(view.definition, to: new, isInPath: true)
+        }
+    }
+
+    private func rewrite(_ views: [ViewDefinition], _ change: (inout ViewDefinition) -> Void) async throws(LeibrixError)
+    {
+        guard !views.isEmpty else { return }
         try await context.tracked { control async throws(LeibrixError) in
             try await context.defining(control) { tables async throws(LeibrixError) in
-                for case var view? in ids.map({ tables.catalog.view($0) }) {
-                    view.sql = ColumnBindings.renaming(dataset, to: new, markedIn: renamed(view.sql, to: new))
-                    view.definition = renamed(view.definition, to: new, isInPath: true)
+                for case var view? in views.map({ tables.catalog.view($0.id) }) {
+                    change(&view)
                     let outcome = try tables.put(view)
                     if outcome != .done { return outcome }
                 }

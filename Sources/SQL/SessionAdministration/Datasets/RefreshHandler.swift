@@ -24,11 +24,17 @@ struct RefreshHandler: StatementWork {
             tag: .fixed(Self.tag), notices: receipts.compactMap(\.warning))
     }
 
-    private func run(_ statement: DatasetRefresh) async throws(LeibrixError) -> [RefreshReceipt] {
+    /// Throws unless the user may run the statement as it is written.
+    func checked(_ statement: DatasetRefresh) throws(LeibrixError) -> (RefreshRequest, [DatasetSpec]) {
         let specs: [DatasetSpec] = try authorize(statement)
         let targets = zip(specs, statement.targets).map { RefreshRequest.Target($0.name, snapshot: $1.snapshot) }
         let request = RefreshRequest(targets, isFull: statement.isFull, acceptsShrink: statement.acceptsShrink)
         try check(request, specs)
+        return (request, specs)
+    }
+
+    private func run(_ statement: DatasetRefresh) async throws(LeibrixError) -> [RefreshReceipt] {
+        let (request, specs): (RefreshRequest, [DatasetSpec]) = try checked(statement)
         let hidden: [DatasetName] = specs.filter { !readsWhole($0) }.map(\.qualifiedName)
         var receipts: [RefreshReceipt] = []
         do throws(LeibrixError) {

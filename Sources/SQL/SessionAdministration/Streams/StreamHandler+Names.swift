@@ -2,11 +2,14 @@ internal import Base
 internal import Catalog
 internal import SQLSyntax
 internal import SessionCore
+internal import SessionDefinitions
 internal import StreamHost
 
 extension StreamHandler {
     /// Names are shared with tables and datasets: a query must know which is meant.
     func checkFree(_ name: Identifier) throws(LeibrixError) {
+        let wanted = DatasetName(schema: TableCatalog.publicSchema, name: name.name)
+        try VacantNames(context: context).refuseCapture(of: wanted, in: context.tableCatalog)
         let isTaken = context.tableCatalog.lookup(schema: "public", name: name.name) != nil
         guard isTaken || (context.server.datasets?.datasetNames.contains(name.name) ?? false) else { return }
         throw LeibrixError(

@@ -19,3 +19,13 @@ extension TableCatalog {
         return false
     }
 }
+
+extension TableCatalog {
+    /// The names of its tables, views and sequences that an earlier catalog does not have.
+    package func relationNames(since before: TableCatalog) -> [DatasetName] {
+        var names: [DatasetName] = tables.map { DatasetName(schema: $0.schema, name: $0.name) }
+        names += views.map { DatasetName(schema: $0.schema, name: $0.name) }
+        names += sequences.map { DatasetName(schema: $0.schema, name: $0.name) }
+        return names.filter { before.lookup(schema: $0.schema, exactly: $0.name) == nil }
+    }
+}

@@ -25,7 +25,7 @@ package struct CommitIntents: Sendable {
     let gate: CommitGate
     private let tenant: String
     private let setting: String
-    private let tables: TableEngine?
+    let tables: TableEngine?
     private let datasets: (any DatasetDefinitions)?
     private let fault: String?
     private let completion: String

@@ -34,12 +34,22 @@ package struct DefinitionCommit {
         try intents.requireFinished()
         if tables != nil { try await reserveNewRoles() }
         let draft: DefinitionDraft? = work.datasetChangeCount > 0 ? work.datasetDraft : nil
-        do throws(LeibrixError) { try await store(draft, with: tables) } catch {
+        let claimed: ClaimedNames = try intents.claim(datasets: newNames(in: draft), beside: tables)
+        do throws(LeibrixError) {
+            defer { claimed.release() }
+            try await store(draft, with: tables)
+        } catch {
             if error.sqlState == LeibrixError.unfinishedCommitState { (work.reservedRoles, work.undo) = ([], .init()) }
             throw error
         }
         (work.userChanges, work.datasetDraft, work.reservedRoles) = ([], nil, [])
         if let draft { await datasets?.settle(draft) }
+    }
+
+    private func newNames(in draft: DefinitionDraft?) -> [DatasetName] {
+        guard let draft, draft.changesDefinitions, let datasets else { return [] }
+        let keys = Set<String>(datasets.drafting(into: draft).datasetNames).subtracting(datasets.datasetNames)
+        return keys.sorted().map { DatasetName(key: $0) }
     }
 
     private func store(_ draft: DefinitionDraft?, with tables: TableTransaction?) async throws(LeibrixError) {

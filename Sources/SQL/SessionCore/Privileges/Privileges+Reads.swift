@@ -30,7 +30,7 @@ extension Privileges {
             for name in named.functions where Self.ofAdministrators.contains(name) {
                 try context.session.refuseInToolCall(name + "()")
             }
-            if !context.user.isAdministrator { try requireReadable(named, exempt) }
+            try context.user.isAdministrator ? requireOwnDatasets(named) : requireReadable(named, exempt)
         } catch {
             try context.session.rights.requireCurrent(rights, for: named)
             throw error
@@ -82,6 +82,14 @@ extension Privileges {
         let catalog = context.tableCatalog
         guard named.functions.isEmpty else { return catalog.tables.map(\.id) + catalog.views.map(\.id) + catalog.sequences.map(\.id) }
         return named.relations.compactMap { catalog.lookup(schema: $0.schema == "main" ? "public" : $0.schema, engineName: $0.name)?.id }
+    }
+
+    /// Also for an administrator, whose functions and materialized views pass rows on to others.
+    private func requireOwnDatasets(_ named: ReferencedObjects) throws(LeibrixError) {
+        let catalog: TableCatalog = context.tableCatalog
+        for view in named.functions.isEmpty ? relations(named).compactMap(catalog.view) : [] {
+            if let error = catalog.views(from: view).firstNonNil({ $0.displacement(in: catalog) }) { throw error }
+        }
     }
 
     /// A view shows what its owner, or with security_invoker its user, may read now.

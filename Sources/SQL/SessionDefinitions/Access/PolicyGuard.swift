@@ -78,6 +78,14 @@ package struct PolicyGuard: StatementWork {
         }
     }
 
+    /// Whether a policy that the user cannot change calls the function, also through other functions and views.
+    func isCalledByOthersPolicy(_ function: FunctionDefinition) -> Bool {
+        entries.contains { entry in
+            (entry.secured.isDataset || !context.privileges.owns(entry.secured.owner))
+                && context.tableCatalog.reaches([function.name], from: entry.text(context.tableCatalog).shown(.empty))
+        }
+    }
+
     /// Before a drop that takes streams or datasets along, which no rollback brings back. The policies of what is
     /// dropped, and of all in `schemas`, go with it.
     func refuse(dropOf ids: [TableID], schemas: Set<String> = []) throws(LeibrixError) {

@@ -18,6 +18,17 @@ struct DatasetDependents: StatementWork {
         }
     }
 
+    /// For ALTER SCHEMA … RENAME. Each moves at once, and moves back if the statement or its commit fails.
+    func moveDatasets(from old: String, to new: String) async throws(LeibrixError) {
+        for dataset in context.names.datasets where dataset.schema == old {
+            let moved = DatasetName(schema: new, name: dataset.name)
+            context.work.undo.steps.append { [context] () async throws(LeibrixError) in
+                try await context.run(["ALTER DATASET \(moved.sql) SET SCHEMA \(sqlIdentifier(old))"])
+            }
+            try await context.run(["ALTER DATASET \(dataset.sql) SET SCHEMA \(sqlIdentifier(new))"])
+        }
+    }
+
     /// Before DROP SCHEMA.
     func dropDatasets(in schemas: Set<String>, cascade: Bool) async throws(LeibrixError) {
         var left = context.names.datasets.filter { schemas.contains($0.schema) }

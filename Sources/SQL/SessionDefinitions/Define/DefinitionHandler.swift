@@ -22,6 +22,7 @@ struct DefinitionHandler: StatementWork {
         _ = try context.requireTables()
         if try await PartitionMoves(context).perform(statement, parsed) { return SQLExecution(tag: .fixed(statement.tag)) }
         try await context.run(try Dependents(context).cascading(statement).map(\.drop))
+        let movesDatasets: Bool = try SchemaHandler(context).admitsMoveOfDatasets(by: statement)
         let earlier: TableCatalog = context.tableCatalog
         let defined = try await context.recorded(parsed, route: "control") { (control) async throws(LeibrixError) -> Defined in
             if case .maintenance = statement { return try await perform(statement, parsed, control) }
@@ -37,6 +38,7 @@ struct DefinitionHandler: StatementWork {
         default: context.noteDefinitions()
         }
         if case .createSchema(let name, _, _, let elements) = statement { try await define(elements.map { parsed.text.string($0) }, inSchema: name.name) }
+        if movesDatasets { try await context.commitEarlierStatements() }
         return SQLExecution(tag: .fixed(defined.tag ?? statement.tag), notices: defined.notices)
     }
 
@@ -63,7 +65,7 @@ struct DefinitionHandler: StatementWork {
     /// Makes a definition and has it taken: again from its text where others have changed what it was made of.
     private func anew(_ control: StatementControl, _ body: () async throws(LeibrixError) -> Defined) async throws(LeibrixError) -> Defined {
         let tables = try context.tablesForStatement()
-        let mark = tables.mark()
+        let (mark, undoCount) = (tables.mark(), context.work.undo.steps.count)
         defer {
             context.work.definesAnew = nil
             tables.endDefinition()
@@ -75,10 +77,13 @@ struct DefinitionHandler: StatementWork {
                 let before = context.tableCatalog
                 let defined = try await body()
                 try PolicyGuard(context).requireIntact(since: before)
+                try VacantNames(context).refuseCaptures(since: before)
                 try context.names.requireNoDatasetIndexNames(since: before)
                 try context.tableCatalog.requireAllRetainable()
                 return defined
             } catch {
+                // What has taken effect at once cannot be made again.
+                guard context.work.undo.steps.count == undoCount else { throw error }
                 // Also what failed may have failed for being made of what is no more; not a wait that was ended.
                 let isEnded = [.cancelled, .statementTimeout, .lockNotAvailable, .deadlock].contains(error.code) || error.sqlState == "55P03"
                 guard context.work.definesAnew == .now || tables.hasNewerDefinitions && !isEnded else { throw error }

@@ -113,7 +113,9 @@ struct SchemaHandler: StatementWork {
         case .rename(let new)? where schema.name != "public":
             _ = try await createSchema(new, false, nil, control)
             context.noteDefinitions()
-            try await context.run(moves(from: schema.name, to: new.name) + ["DROP SCHEMA \(sqlIdentifier(schema.name))"])
+            try await context.run(moves(from: schema.name, to: new.name))
+            try await DatasetDependents(context).moveDatasets(from: schema.name, to: new.name)
+            try await context.run(["DROP SCHEMA \(sqlIdentifier(schema.name))"])
             (schema.id, schema.name) = (context.tableCatalog.schema(new.name)?.id ?? schema.id, new.name)
         default:
             throw LeibrixError(
@@ -123,6 +125,19 @@ struct SchemaHandler: StatementWork {
         let changed = schema
         try await context.defining(control) { (tables) async throws(LeibrixError) in try tables.put(changed) }
         return Defined()
+    }
+
+    /// Whether it renames a schema that has datasets. These move at once, so it must be a transaction by itself.
+    func admitsMoveOfDatasets(by statement: TableStatement) throws(LeibrixError) -> Bool {
+        guard case .alter(let alter) = statement, alter.kind == .schema, case .rename? = alter.actions.first,
+            context.names.datasets.contains(where: { $0.schema == alter.name.last.name })
+        else { return false }
+        guard context.isOnlyChange else {
+            throw LeibrixError(
+                .failedTransaction, "a schema with datasets cannot be renamed in a transaction with other statements",
+                hint: "It cannot be rolled back: send it as a query of its own.", sqlState: "25001")
+        }
+        return true
     }
 
     private static func missing(_ schema: Identifier) -> LeibrixError {
@@ -140,7 +155,6 @@ struct SchemaHandler: StatementWork {
         objects += catalog.types.filter { $0.schema == old }.map { named("TYPE", $0.name) }
         objects += catalog.sequences.filter { $0.schema == old && $0.ownedBy == nil }.map { named("SEQUENCE", $0.name) }
         objects += TriggerOwner.all(catalog).filter { $0.table.schema == old }.map { named("TABLE", $0.table.name) }
-        objects += context.names.datasets.filter { $0.schema == old }.map { named("DATASET", $0.name) }
         return objects.map { "\($0) SET SCHEMA \(sqlIdentifier(new))" }
     }
 }

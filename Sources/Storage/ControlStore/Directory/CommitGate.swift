@@ -15,6 +15,9 @@ package final class CommitGate: Sendable {
     /// On a follower of an archive: the settings of the tenant's commits, as of the datasets and roles that it has.
     package let followedSettings = Lock<[String: String]>([:])
 
+    /// Of the commits that are running. Tables and datasets share their names, but no store.
+    package let claims = Lock<[NameClaim]>([])
+
     package init() {}
 
     /// Commits may overlap. Each must `open` it again.
@@ -33,6 +36,14 @@ package final class CommitGate: Sendable {
     package var viewsCommit: Int64 { lastViewsCommit.load(ordering: .sequentiallyConsistent) }
 
     package func note(viewsCommit number: Int64) { lastViewsCommit.max(number, ordering: .sequentiallyConsistent) }
+}
+
+/// The names that a commit gives to new datasets, or to new tables and views.
+package struct NameClaim: Sendable, Equatable {
+    package let keys: Set<String>
+    package let isOfDatasets: Bool
+
+    package init(keys: Set<String>, isOfDatasets: Bool) { (self.keys, self.isOfDatasets) = (keys, isOfDatasets) }
 }
 
 extension [ControlWrite] {
