@@ -297,6 +297,20 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """a reload that fails leaves the dataset its last check and its last key"""
+        guarded = "CREATE DATASET guarded {} FROM lake.orders {}".format
+        for constraint in "(CHECK (id >= 0))", "(PRIMARY KEY (id))":
+            cli.run("apply", FILES | {"default/guarded.sql": guarded(constraint, "")})
+            server.execute("REFRESH DATASET guarded")
+            before = cli.export()
+            cli.run("apply", FILES | {"default/guarded.sql": guarded("", "WHERE di < 5")}, status=1)
+            same_files(cli.export(), before)
+            cli.run("apply", FILES | {"default/guarded.sql": guarded("", "WHERE id < 5")})
+            equal(one("SELECT count(*) FROM guarded"), 5)
+            server.execute("DROP DATASET guarded")
+
+    @checked
+    def _():
         """a rollup is seen as soon as it is created"""
         rollup = "CREATE ROLLUP sums ON sales.orders AS SELECT region, sum(id) FROM sales.orders GROUP BY 1"
         cli.run("apply", FILES | {"default/rollup.sql": rollup})

@@ -130,7 +130,13 @@ struct ChangeGraph {
     /// Decides which new versions of datasets commit with the rights. Any other version loads first, beside the old
     /// one: its readers keep all that they had, so meanwhile nobody sees more than afterwards.
     mutating func placeReloads(by report: AccessReport) {
-        for key in changes.keys.sorted() where changes[key]?.revision.action == .reload && !report.narrowed.isEmpty {
+        for key in changes.keys.sorted() where changes[key]?.revision.action == .reload {
+            // Outside a transaction its DROP CONSTRAINT would stay if the new version failed.
+            if changes[key]?.revision.statements.isEmpty == false {
+                changes[key]?.interruptsServing = true
+                continue
+            }
+            guard !report.narrowed.isEmpty else { continue }
             // A catalog's change would be committed before the load, and may give its other datasets other rows.
             let changesCatalog: Bool = after.of(key).contains { $0.family == .catalog && changes[$0]?.old != nil }
             changes[key]?.interruptsServing =

@@ -12,7 +12,7 @@ package enum PlanReport {
             lines.append(
                 "  \(signs[change.verb] ?? "") \(change.verb) \(change.title)"
                     + (change.discardsState ? ", which DISCARDS ITS STATE" : "")
-                    + (change.interruptsServing ? ", whose old rows stop serving when the rights change" : ""))
+                    + (change.interruptsServing ? ", whose old rows stop serving at the commit" : ""))
             guard let new = change.new else { continue }
             if change.revision.replaces || change.removes, ![.model, .page].contains(new.kind), let old = change.old {
                 lines += former(old, of: new, files).map { indented("was: " + $0) }
