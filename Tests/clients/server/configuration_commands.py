@@ -311,6 +311,25 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """an export over the files writes no value of a variable, old or new"""
+        rotated = Deployer(program, server.port, LAKE=LAKE, ANA_PASSWORD=SECRET, SALT="rotated")
+        salting = Deployer(program, server.port, LAKE=LAKE, ANA_PASSWORD=SECRET, SALT="pepper")
+        for sql, status in [
+            ("CREATE VIEW salted AS SELECT md5('${SALT}') AS h", 0),
+            ("CREATE FUNCTION salted() RETURNS text LANGUAGE sql AS 'SELECT md5(''${SALT}'')'", 0),
+            ("CREATE FUNCTION salted() RETURNS text RETURN md5('${SALT}')", 2),
+            ("CREATE ROLE salted; ALTER ROLE salted SET app.salt = '${SALT}'", 0),
+        ]:
+            place = write(f"{folder}/salted", files := FILES | {"default/salted.sql": sql})
+            salting.run("apply", place)
+            has(rotated.run("export", place, "--overwrite", status=2), "salted", "default/salted.sql")
+            same_files(read(place), files)
+            told = salting.run("export", place, "--overwrite", status=status) + str(read(place))
+            assert "${SALT}" in told and "pepper" not in told, told
+            server.execute(f"DROP {sql.split()[1]} salted")
+
+    @checked
+    def _():
         """a rollup is seen as soon as it is created"""
         rollup = "CREATE ROLLUP sums ON sales.orders AS SELECT region, sum(id) FROM sales.orders GROUP BY 1"
         cli.run("apply", FILES | {"default/rollup.sql": rollup})

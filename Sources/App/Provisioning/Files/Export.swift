@@ -26,12 +26,25 @@ package struct Export: Sendable {
     /// The variables that it has introduced for secrets.
     package private(set) var variables: [String] = []
 
-    /// It keeps the variables of the `earlier` files.
+    /// It keeps the variables of the `earlier` files, and throws where it cannot.
     package init(_ rows: [DefinitionRow], earlier: TenantConfiguration = TenantConfiguration()) throws(LeibrixError) {
         var texts: [String: String] = [:]
         for row in rows where !row.text.isEmpty {
             let path: String = SourceFile.path(of: row.kind, schema: row.schema, name: row.name)
             texts[path, default: ""] += try text(of: row, earlier.placeholders[row.key] ?? [])
+        }
+        for row in rows {
+            guard let placeholders = earlier.placeholders[row.key],
+                let text = texts[SourceFile.path(of: row.kind, schema: row.schema, name: row.name)],
+                placeholders.contains(where: { $0.option == nil && !$0.isIn(text) })
+            else { continue }
+            // Only its value tells which string was a variable's, so any of them may be an earlier secret.
+            throw LeibrixError(
+                .configuration,
+                "nothing was exported, since \(row.kind.rawValue) \(row.key) lacks the value of a variable of its file",
+                detail: earlier.paths[row.key].map { "\(row.tenant)/\($0)" },
+                hint: "Set the variable to the server's value, apply the file, or remove the variable. "
+                    + "A function's body keeps one only as AS '…'.")
         }
         files = texts.map { SourceFile(path: $0.key, text: $0.value) }.sorted { $0.path < $1.path }
     }

@@ -12,6 +12,9 @@ struct Placeholder: Sendable {
     let written: String
     /// nil while a variable is not set.
     let value: String?
+
+    /// Whether a text from `withVariables` has it.
+    func isIn(_ text: String) -> Bool { text.contains(sqlString(written)) }
 }
 
 extension SQLText {
@@ -22,7 +25,7 @@ extension SQLText {
         var (edits, placeholders) = (TextEdits(self), [Placeholder]())
         // In these, (name = value) is a condition.
         let hasOptions: Bool = !tokens.prefix(5).contains { token in
-            ["policy", "view", "stream", "rollup", "index", "function"].contains { isWord(token, $0) }
+            ["policy", "view", "stream", "rollup", "index", "function", "procedure"].contains { isWord(token, $0) }
         }
         for (place, token) in tokens.enumerated() where token.kind == .string {
             guard let written = stringValue(token), written.contains("${") else { continue }

@@ -132,7 +132,11 @@ package final class Deployment {
     }
 
     /// The parser, the server and a source's client all quote what they refuse, which may be a variable's value.
-    package func hidingVariables(in error: LeibrixError) -> LeibrixError {
+    package func hidingVariables<T>(_ body: () throws(LeibrixError) -> T) throws(LeibrixError) -> T {
+        do throws(LeibrixError) { return try body() } catch { throw hidingVariables(in: error) }
+    }
+
+    private func hidingVariables(in error: LeibrixError) -> LeibrixError {
         let files: [SourceFile] = ((try? folder.tenants()) ?? [:]).values.flatMap { $0 }
         var hidden: LeibrixError = error
         // One value may be a part of another.

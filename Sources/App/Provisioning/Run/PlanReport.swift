@@ -50,11 +50,7 @@ package enum PlanReport {
         let before: [String] = old.statements.map { shown($0, of: new, files) }
         let after: [String] = new.statements.map { shown($0, of: new, files) }
         let unmarked: [Placeholder] = (files.placeholders[new.fileKey] ?? []).filter { $0.option == nil }
-        for written in unmarked.map({ sqlString($0.written) }) {
-            let isUsed: Bool = after.contains { $0.contains(written) }
-            if isUsed, !before.contains(where: { $0.contains(written) }) { return [] }
-        }
-        return before
+        return unmarked.contains { after.contains(where: $0.isIn) && !before.contains(where: $0.isIn) } ? [] : before
     }
 
     private static func shown(_ statement: String, of object: Definition, _ files: TenantConfiguration) -> String {

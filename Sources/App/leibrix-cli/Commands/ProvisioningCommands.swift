@@ -13,7 +13,10 @@ enum ExportCommand: Command {
     static let more: String = connectionHelp
 
     static func run(_ arguments: Arguments) throws(LeibrixError) -> Int32 {
-        let (count, variables) = try deployment(arguments).export(overwrites: arguments.has("overwrite"))
+        let deployment: Deployment = try deployment(arguments)
+        let (count, variables) = try deployment.hidingVariables { () throws(LeibrixError) in
+            try deployment.export(overwrites: arguments.has("overwrite"))
+        }
         Console.line("Exported \(count) files to \(arguments.operands[0]).")
         if !variables.isEmpty {
             Console.line("Set these secrets for plan and apply: \(variables.joined(separator: " "))")
@@ -49,9 +52,8 @@ enum PlanCommand: Command {
     }
 
     static func show(_ deployment: Deployment, _ options: PlanOptions) throws(LeibrixError) -> [Deployment.Planned] {
-        let plans: [Deployment.Planned]
-        do throws(LeibrixError) { plans = try deployment.plan(options) } catch {
-            throw deployment.hidingVariables(in: error)
+        let plans: [Deployment.Planned] = try deployment.hidingVariables { () throws(LeibrixError) in
+            try deployment.plan(options)
         }
         for planned in plans { Console.write(PlanReport.text(planned.plan, planned.files)) }
         return plans
@@ -71,9 +73,9 @@ enum ApplyCommand: Command {
     static func run(_ arguments: Arguments) throws(LeibrixError) -> Int32 {
         let (deployment, options) = (try deployment(arguments), PlanCommand.options(arguments))
         let plans: [Deployment.Planned] = try PlanCommand.show(deployment, options)
-        do throws(LeibrixError) {
+        try deployment.hidingVariables { () throws(LeibrixError) in
             try deployment.apply(plans, options, discardsState: arguments.has("discard-state"))
-        } catch { throw deployment.hidingVariables(in: error) }
+        }
         Console.line(PlanReport.summary(plans.map(\.plan), isDone: true))
         return 0
     }
