@@ -117,6 +117,25 @@ import Testing
         #expect(lines.contains("ana differs the owner of view public.v, o, gets other rights"))
     }
 
+    @Test func readersAreToldOfAChangedCatalog() throws {
+        let files = shared.replacing("'parquet'", with: "'parquet', uri = '/hr'")
+        let cause = "catalog c, the source of dataset public.d, changes, through view public.v"
+        #expect(try plan(from: shared, to: files).accessLines == ["ana differs " + cause, "bi differs " + cause])
+    }
+
+    @Test(arguments: [
+        ("current_setting('App.N', true)", ["policy p on public.d"]), ("current_setting('app.other')", []),
+        ("current_setting('app.' || 'n')", ["policy p on public.d"]), ("f()", ["function public.f()"]),
+    ]) func aRoleIsToldOfAChangedSettingThatAPolicyReads(value: String, readers: [String]) throws {
+        let old =
+            shared.replacing("n < 2", with: "n::text = \(value)")
+            + "CREATE FUNCTION f() RETURNS text LANGUAGE sql AS 'SELECT current_setting(''app.n'')';"
+        let lines: [String] = try plan(from: old, to: old + "ALTER ROLE ana SET app.n = 1").accessLines
+        #expect(
+            lines.filter { $0.hasSuffix("view public.v") }
+                == readers.map { "ana differs \($0) reads app.n, which changes, through view public.v" })
+    }
+
     @Test func aGrantToTheOwnerIsNoChange() throws {
         let owned = "CREATE ROLE dbt; CREATE SCHEMA s AUTHORIZATION dbt;"
         #expect(try plan(from: owned, to: owned + "GRANT USAGE ON SCHEMA s TO dbt").changes.isEmpty)

@@ -25,7 +25,9 @@ struct AccessReport {
         readers = Readers(old)
         let everybody: String = PrivilegeGrant.everybody
         let roles: [String] = Set((old.keys + Array(new.keys)).filter { $0.family == .role }.map(\.name)).sorted()
-        let causes: [Cause] = planned.compactMap { Cause($0) } + Cause.ofOwners(old, before, after, readers)
+        let causes: [Cause] =
+            planned.compactMap { Cause($0) } + Cause.ofOwners(old, before, after, readers)
+            + Cause.ofCatalogs(planned, old)
         var common: Set<AccessChange> = []
         for role in [everybody] + roles.filter({ $0 != everybody }) {
             let (had, has) = (before.of(role), after.of(role))
@@ -36,7 +38,10 @@ struct AccessReport {
                 narrowed.formUnion(right.object.map { [$0] } ?? (had.isAdministrator ? Set(old.keys) : had.objects))
             }
             let memberships: [Set<String>] = [before, after].map { $0.roles(of: role) }
-            for cause in causes + Cause.all(after.policies.filter { old[$0.0.key] != nil }, memberships) {
+            let personal: [Cause] =
+                Cause.all(after.policies.filter { old[$0.0.key] != nil }, memberships)
+                + Cause.ofSettings(of: DefinitionKey(.role, name: role), old, new)
+            for cause in causes + personal {
                 let reached: [DefinitionKey] = readers.of(cause.object).filter { had.reaches($0) && has.reaches($0) }
                 for key in reached.sorted() {
                     // A view reads a table with its owner's rights, and what lies between may have other owners.
@@ -95,6 +100,37 @@ struct AccessReport {
                 }
             }
             return causes.sorted { $0.object < $1.object }
+        }
+
+        /// Another address or login gives a catalog's datasets and mirrors other rows at their next load.
+        static func ofCatalogs(_ planned: [Change], _ old: [DefinitionKey: Definition]) -> [Cause] {
+            let catalogs: [Change] = planned.filter { $0.key.family == .catalog && $0.revision.replaces }
+            guard !catalogs.isEmpty else { return [] }
+            var (dependencies, causes): (Dependencies, [Cause]) = (Dependencies(old), [])
+            for copy in old.values where copy.kind == .dataset || copy.kind == .mirror {
+                let used: Set<DefinitionKey> = dependencies.of(copy.key)
+                guard let catalog = catalogs.first(where: { used.contains($0.key) }) else { continue }
+                var cause = Cause(copy.key, "\(catalog.title), the source of \(copy.title), changes")
+                cause.mayNarrow = false
+                causes.append(cause)
+            }
+            return causes.sorted { $0.object < $1.object }
+        }
+
+        /// The policies, views and functions that read a setting of which this role gets another value.
+        static func ofSettings(
+            of role: DefinitionKey, _ old: [DefinitionKey: Definition], _ new: [DefinitionKey: Definition]
+        ) -> [Cause] {
+            guard let before = old[role]?.settings, let after = new[role]?.settings, before != after else { return [] }
+            let names: [String] = Set(before.keys).union(after.keys).filter { before[$0] != after[$0] }.sorted()
+            let queries: [Definition] = old.values.filter { [.policy, .view, .function].contains($0.kind) }
+            return queries.sorted { $0.key < $1.key }.flatMap { object -> [Cause] in
+                names.filter { object.mayRead(setting: $0) }.map { name -> Cause in
+                    var cause = Cause(object.parent ?? object.key, "\(object.title) reads \(name), which changes")
+                    if object.kind == .policy { cause.roles = object.policyRoles }
+                    return cause
+                }
+            }
         }
 
         init?(_ change: Change) {
@@ -209,6 +245,18 @@ private struct Rights {
 }
 
 extension Definition {
+    /// Whether it calls current_setting with that name, or with one that it computes. A body may be a quoted string.
+    fileprivate func mayRead(setting: String) -> Bool {
+        let text: String = statements.joined().lowercased().filter { !$0.isWhitespace && $0 != "\"" }
+        return text.split(separator: "current_setting(").dropFirst().contains { call in
+            let rest: Substring = call.drop { $0 == "'" }
+            let name: Substring = rest.prefix { $0 != "'" }
+            let next: Substring = rest.dropFirst(name.count).drop { $0 == "'" }
+            let isConstant: Bool = call.first == "'" && [")", ",", "::text)", "::text,"].contains { next.hasPrefix($0) }
+            return !isConstant || name == setting.lowercased()
+        }
+    }
+
     fileprivate var policyRoles: Set<String> {
         let named: [String] = policy?.roles.map(\.name) ?? []
         return Set(named.isEmpty ? [PrivilegeGrant.everybody] : named)
