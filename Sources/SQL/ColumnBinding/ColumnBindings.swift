@@ -164,6 +164,20 @@ package struct ColumnBindings: Sendable, Hashable {
         else { return nil }
         return String(coded.drop { $0 != " " }.dropFirst().prefix { $0 != "\n" })
     }
+
+    /// A query that `applied` has made invalid, with these relations again in the place of its failing subqueries.
+    package static func restoring(_ relations: [DatasetName], in sql: String) -> String {
+        guard let text = try? SQLText(sql) else { return sql }
+        var edits = TextEdits(text)
+        // In `failing` the reason stands 7 tokens before the alias, and the first parenthesis 17.
+        for alias in text.tokens.indices.dropFirst(17) where text.isWord(text.tokens[alias], invalidAlias) {
+            guard let reason = text.stringValue(text.tokens[alias - 7]),
+                let relation = relations.first(where: { reason.contains("\" of \($0) has gone") })
+            else { continue }
+            edits.replace(text.tokens[alias - 17].start..<text.token(at: alias + 1).end, relation.sql)
+        }
+        return edits.sql
+    }
 }
 
 // A view has them as a comment in its text, so that they go wherever that goes: into the engine's catalog, to replicas

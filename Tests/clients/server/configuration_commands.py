@@ -330,6 +330,22 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """an invalid view or function is exported with its query, and its file binds it again"""
+        sql = """CREATE DATASET cut (id, region) FROM lake.orders; CREATE VIEW lost AS SELECT region FROM cut;
+            CREATE FUNCTION lost() RETURNS text LANGUAGE sql AS 'SELECT max(region) FROM cut'"""
+        cli.run("apply", files := FILES | {"default/cut.sql": sql})
+        server.execute("REFRESH DATASET cut")
+        server.execute("CREATE OR REPLACE DATASET cut (id) FROM lake.orders")
+        exported = cli.export()
+        has(exported["default/views/public.lost.sql"], "/* invalid", "AS SELECT region FROM ")
+        has(exported["default/functions/public.lost.sql"], "/* invalid", "$$SELECT max(region) FROM cut$$")
+        assert "LBX" not in str(exported), exported
+        cli.run("apply", files)
+        equal(one("SELECT max(region) || lost() FROM lost"), "usus")
+        server.execute("DROP VIEW lost; DROP FUNCTION lost; DROP DATASET cut")
+
+    @checked
+    def _():
         """a rollup is seen as soon as it is created"""
         rollup = "CREATE ROLLUP sums ON sales.orders AS SELECT region, sum(id) FROM sales.orders GROUP BY 1"
         cli.run("apply", FILES | {"default/rollup.sql": rollup})

@@ -118,6 +118,8 @@ def lost(kind: str) -> None:
         refused(ana, f"SELECT 1 WHERE NOT EXISTS (TABLE {name}_nested)", "42703")
         equal(rows(ana, f"TABLE {name}_correlated"), [(1,)])
     equal(invalid(name), [("view", f"{name}_mine")])
+    [exported] = [row[4] for row in rows(server, "SHOW DEFINITIONS") if row[3] == f"{name}_mine"]
+    assert "SELECT id, note FROM " in exported and "/* invalid" in exported and "LBX" not in exported, exported
     tables.define("CREATE OR REPLACE VIEW {0}_mine AS SELECT id, note FROM {0}_bills WHERE id = 1", *FUNCTIONS)
     equal((invalid(name), tables.answers()[0]), ([], [("secret",)]))
     tables.alter("staff", "DROP firm")

@@ -34,6 +34,7 @@ struct RevisionFinder: StatementWork {
         switch parsed.statement {
         case .table(.createView), .stream:
             return try await byBinding(try context.server.parsed.parse(statements[0]), statements, old)
+        case .table(.createFunction) where old.isInvalid: return .replacement
         default:
             return try Revision(from: old, to: parsed, isOnDataset: old.parent.flatMap { stored[$0] }?.kind == .dataset)
         }
@@ -91,7 +92,8 @@ struct RevisionFinder: StatementWork {
             return Revision(
                 from: object, to: statements, made: try? streamObject(parsed, Identifier(object.name, position: 1)))
         }
-        if Spelling.isSame(old.statements.first, parsed.text.creating(orReplace: false)) { return .unchanged }
+        func isStored(_ sql: String) -> Bool { !old.isInvalid && Spelling.isSame(old.statements.first, sql) }
+        if isStored(parsed.text.creating(orReplace: false)) { return .unchanged }
         var create: CreateView
         switch parsed.statement {
         case .table(.createView(let written)): create = written
@@ -101,7 +103,7 @@ struct RevisionFinder: StatementWork {
         default: return Revision(.recreate)
         }
         guard let new = try? await context.preview(create, parsed, replacing: view) else { return Revision(.recreate) }
-        if Spelling.isSame(old.statements.first, new.createStatement(query: new.definition)) { return .unchanged }
+        if isStored(new.createStatement(query: new.definition)) { return .unchanged }
         return view.isMaterialized ? Revision(.recreate) : .replacement
     }
 

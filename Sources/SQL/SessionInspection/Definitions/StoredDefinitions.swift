@@ -64,14 +64,32 @@ struct StoredDefinitions: StatementWork {
         }
         for var view in catalog.views {
             view.rowSecurity = view.rowSecurity.shown(catalog, bound.directory)
-            all += Definition.all(of: view, query: bound.definition(of: view))
+            all += definitions(of: view, catalog, bound)
         }
-        all += catalog.sequences.map { Definition($0) } + catalog.functions.map { Definition(bound.shown($0)) }
+        all += catalog.sequences.map { Definition($0) }
+        for function in catalog.functions {
+            let isValid: Bool = bound.failure(of: function) == nil
+            all.append(isValid ? Definition(bound.shown(function)) : Definition(function).markedInvalid)
+        }
         for object in context.server.streams?.namedObjects ?? [] {
             all += Definition.all(of: object, catalog.hostViewSecurity[object.name]?.shown(catalog, bound.directory))
         }
         return all.filter {
             !($0.kind == .schema ? $0.key.name : $0.key.schema).hasPrefix(TableCatalog.temporaryPrefix)
+        }
+    }
+
+    /// A view that has lost a column has no query with today's names, so it shows its last one.
+    private func definitions(of view: ViewDefinition, _ catalog: TableCatalog, _ bound: BoundDefinitions)
+        -> [Definition]
+    {
+        let query: String = bound.definition(of: view)
+        guard ColumnBindings.failure(writtenIn: query) != nil else { return Definition.all(of: view, query: query) }
+        let mirrors: [DatasetName] = view.reads.compactMap { catalog.table($0) }.map {
+            DatasetName(schema: $0.schema, name: $0.name)
+        }
+        return Definition.all(of: view, query: ColumnBindings.restoring(mirrors, in: view.definition)).map {
+            $0.parent == nil ? $0.markedInvalid : $0
         }
     }
 
@@ -90,5 +108,19 @@ struct StoredDefinitions: StatementWork {
             all.append(Definition(saved: key, content: page["content"]?.string ?? ""))
         }
         return all
+    }
+}
+
+// The mark tells the reader of an export. It also makes the text differ from the file that created the object, so
+// `apply` asks for the revision, and binds it again.
+extension Definition {
+    private static let invalidHead: String = "CREATE /* invalid: a column has gone */"
+
+    var isInvalid: Bool { statements.first?.hasPrefix(Self.invalidHead) == true }
+
+    fileprivate var markedInvalid: Definition {
+        var marked: Definition = self
+        marked.statements = statements.map { Self.invalidHead + $0.dropFirst("CREATE".count) }
+        return marked
     }
 }
