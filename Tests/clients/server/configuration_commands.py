@@ -4,9 +4,11 @@ usage: configuration_commands.py LEIBRIX FOLDER
 """
 
 import json
+import os
 import subprocess
 import sys
 from functools import partial
+from pathlib import Path
 
 from check import checked, done, equal
 from configurations import ROWS
@@ -343,6 +345,20 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
         cli.run("apply", files)
         equal(one("SELECT max(region) || lost() FROM lost"), "usus")
         server.execute("DROP VIEW lost; DROP FUNCTION lost; DROP DATASET cut")
+
+    @checked
+    def _():
+        """files are read as Windows saves them, and a dangling link is refused"""
+        cli.replace(FILES)
+        saved = {
+            str(Path(path).with_suffix(Path(path).suffix.upper())): "\ufeff" + text.replace("\n", "\r\n")
+            for path, text in FILES.items()
+        }
+        has(cli.run("plan", saved, "--prune"), "No changes")
+        for link in "default/policies.sql", "default/shared", "unit":
+            place = write(f"{folder}/linked", FILES)
+            os.symlink("nowhere", f"{place}/{link}")
+            has(cli.run("apply", place, "--prune", status=2), f"{link} cannot be read")
 
     @checked
     def _():

@@ -35,10 +35,12 @@ package struct SourceFile: Sendable, Equatable {
 
     /// The model or page that it is; nil for SQL.
     var savedKey: DefinitionKey? {
-        guard !path.hasSuffix(".sql") else { return nil }
+        guard !path.lowercased().hasSuffix(".sql") else { return nil }
         let file: Substring = path.split(separator: "/").last ?? ""
         let parts: [String] = file.split(separator: ".").dropLast().map { PercentEncoding.lenientlyDecoded(String($0)) }
-        guard path.hasSuffix(".json") else { return DefinitionKey(.page, name: parts.joined(separator: ".")) }
+        guard path.lowercased().hasSuffix(".json") else {
+            return DefinitionKey(.page, name: parts.joined(separator: "."))
+        }
         return DefinitionKey(.model, schema: parts.dropLast().last ?? "public", name: parts.last ?? "")
     }
 }
@@ -46,6 +48,8 @@ package struct SourceFile: Sendable, Equatable {
 package struct ConfigurationFolder: Sendable {
     private static let fileBytesMax: Int = 16 << 20
     private static let depthMax: Int = 16
+    /// Of the files that are not SQL, by their folder.
+    private static let endings: [String: String] = ["models": ".json", "pages": ".txt"]
 
     let path: String
 
@@ -59,8 +63,8 @@ package struct ConfigurationFolder: Sendable {
     func tenants() throws(LeibrixError) -> [String: [SourceFile]] {
         var found: [String: [SourceFile]] = [:]
         for entry in try Files.list(path) where !entry.name.hasPrefix(".") {
-            guard Files.status("\(path)/\(entry.name)")?.isDirectory == true else {
-                guard entry.name.hasSuffix(".sql") else { continue }
+            guard try Self.status("\(path)/\(entry.name)").isDirectory else {
+                guard entry.name.lowercased().hasSuffix(".sql") else { continue }
                 throw LeibrixError(
                     .configuration, "\(path)/\(entry.name) belongs to no tenant",
                     hint: "Move it into a tenant's folder, such as \(path)/default.")
@@ -75,9 +79,10 @@ package struct ConfigurationFolder: Sendable {
         var found: [SourceFile] = []
         for name in try Files.list(([root] + below).joined(separator: "/")).map(\.name).sorted() {
             let relative: String = (below + [name]).joined(separator: "/")
-            guard !name.hasPrefix("."), let status = Files.status("\(root)/\(relative)") else { continue }
-            let ending: String = below == ["models"] ? ".json" : below == ["pages"] ? ".txt" : ".sql"
-            guard status.isDirectory || name.hasSuffix(ending) || name.hasSuffix(".sql") else { continue }
+            guard !name.hasPrefix(".") else { continue }
+            let status: Files.Status = try Self.status("\(root)/\(relative)")
+            let ending: String = Self.endings[below.joined(separator: "/").lowercased()] ?? ".sql"
+            guard status.isDirectory || [ending, ".sql"].contains(where: name.lowercased().hasSuffix) else { continue }
             guard below.count < Self.depthMax, status.size <= Self.fileBytesMax else {
                 throw LeibrixError(
                     .limitExceeded, "\(root)/\(relative) is too large, or lies too deep",
@@ -86,12 +91,20 @@ package struct ConfigurationFolder: Sendable {
             if status.isDirectory {
                 found += try files(in: root, below: below + [name])
             } else if let text = String(validating: try Files.read("\(root)/\(relative)"), as: UTF8.self) {
-                found.append(SourceFile(path: relative, text: text))
+                // Editors on Windows begin a file with a byte order mark.
+                found.append(SourceFile(path: relative, text: String(text.unicodeScalars.drop { $0 == "\u{FEFF}" })))
             } else {
                 throw LeibrixError(.configuration, "\(root)/\(relative) is not UTF-8", hint: "Convert it.")
             }
         }
         return found
+    }
+
+    /// What cannot be read may have definitions, which --prune would drop.
+    private static func status(_ path: String) throws(LeibrixError) -> Files.Status {
+        if let status = Files.status(path) { return status }
+        throw LeibrixError(
+            .configuration, "\(path) cannot be read", hint: "If it is a symbolic link, restore its target or remove it.")
     }
 
     /// Leaves equal files alone, and deletes the `old` ones that are not among the new.
