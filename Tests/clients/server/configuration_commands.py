@@ -362,6 +362,24 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """a plan refuses rights of a missing role, or on a missing object"""
+        for text, words in [
+            ("GRANT SELECT ON sales.orders TO stuff", "role stuff, which does not exist"),
+            ("GRANT stuff TO ana", "role stuff"),
+            ("GRANT staff TO anna", "role anna"),
+            ("CREATE POLICY p ON sales.orders TO stuff USING (true)", "role stuff"),
+            ("CREATE SCHEMA s AUTHORIZATION stuff", "role stuff"),
+            ("GRANT SELECT ON sales.ordres TO staff", "relation sales.ordres"),
+            ("CREATE POLICY p ON sales.ordres USING (true)", "relation sales.ordres"),
+            ("GRANT USAGE ON SCHEMA sails TO staff", "schema sails"),
+            ("GRANT EXECUTE ON FUNCTION nothing() TO staff", "function public.nothing()"),
+        ]:
+            has(cli.run("plan", FILES | {"default/bad.sql": text}, status=2), words)
+        pruned = edited("default/c_rest.sql", "CREATE ROLE staff;", "")
+        has(cli.run("plan", pruned, "--prune", status=2), "role staff, which would be dropped")
+
+    @checked
+    def _():
         """a rollup is seen as soon as it is created"""
         rollup = "CREATE ROLLUP sums ON sales.orders AS SELECT region, sum(id) FROM sales.orders GROUP BY 1"
         cli.run("apply", FILES | {"default/rollup.sql": rollup})

@@ -104,7 +104,8 @@ package struct ConfigurationFolder: Sendable {
     private static func status(_ path: String) throws(LeibrixError) -> Files.Status {
         if let status = Files.status(path) { return status }
         throw LeibrixError(
-            .configuration, "\(path) cannot be read", hint: "If it is a symbolic link, restore its target or remove it.")
+            .configuration, "\(path) cannot be read",
+            hint: "If it is a symbolic link, restore its target or remove it.")
     }
 
     /// Leaves equal files alone, and deletes the `old` ones that are not among the new.

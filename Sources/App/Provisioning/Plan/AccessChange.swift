@@ -257,7 +257,7 @@ extension Definition {
         }
     }
 
-    fileprivate var policyRoles: Set<String> {
+    var policyRoles: Set<String> {
         let named: [String] = policy?.roles.map(\.name) ?? []
         return Set(named.isEmpty ? [PrivilegeGrant.everybody] : named)
     }

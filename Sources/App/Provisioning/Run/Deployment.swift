@@ -191,6 +191,7 @@ package final class Deployment {
             }
         }
         let plan = try TenantPlan(tenant: tenant, server: server, target: target, revisions: revisions)
+        if !plan.changes.isEmpty { try target.requireReferences(of: files, among: server, tenant: tenant) }
         return Planned(plan: plan, files: files, isDropped: isUnwanted && options.prunes)
     }
 
