@@ -258,6 +258,12 @@ package final class DatasetService: DatasetDefinitions {
         let (steps, begun) = (RequestedRefresh(engine, check: check), Clock.system.monotonicNanos())
         let names: [String] = request.targets.map(\.dataset)
         let keys: [TenantName] = try names.map { (name) throws(LeibrixError) in try key(name) }
+        // Every format numbers its snapshots, so any other text would be awaited in vain.
+        for id in request.targets.compactMap(\.snapshot) where Int64(id).map({ String($0.magnitude) }) != id {
+            throw LeibrixError(
+                .invalidValue, "\"\(id.prefix(40))\" is no snapshot's id",
+                hint: "Give its number. The dataset's option \"ref\" follows a branch or tag.", sqlState: "22023")
+        }
         var snapshots: [TenantName: String] = [:]
         for case (let key, let snapshot?) in zip(keys, request.targets.map(\.snapshot)) {
             try await steps.awaitSnapshot(snapshot, of: key)

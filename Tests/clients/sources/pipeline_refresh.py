@@ -191,6 +191,8 @@ with Server(program, folder) as server:
         equal(receipts(job, f"orders SNAPSHOT {wanted}")[0]["rows_after"], 6)
         refused(job, f"REFRESH DATASET orders SNAPSHOT '{first}'", "72000")
         refused(job, "REFRESH DATASET sales SNAPSHOT '1'", "22023")
+        for wrong in "abc", "", "-1", f"0{wanted}", "9" * 20:
+            refused(job, f"REFRESH DATASET orders SNAPSHOT '{wrong}'", "22023")
         orders.manage_snapshots().create_branch(int(head(orders)), "audit").commit()
         orders.append(some(1, 7), branch="audit")
         audited = orders.snapshot_by_name("audit").snapshot_id
