@@ -380,6 +380,16 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """a view without its schema's name is no change while its dataset has not loaded"""
+        sql = """CREATE DATASET unready (PRIMARY KEY (region)) FROM lake.orders;
+            CREATE FUNCTION twice(n bigint) RETURNS bigint RETURN n * 2;
+            CREATE VIEW {}doubled AS SELECT twice(id) AS n FROM unready""".format
+        cli.run("apply", FILES | {"default/unready.sql": sql("public.")})
+        cli.run("plan", FILES | {"default/unready.sql": sql("")})
+        cli.replace(FILES)
+
+    @checked
+    def _():
         """a rollup is seen as soon as it is created"""
         rollup = "CREATE ROLLUP sums ON sales.orders AS SELECT region, sum(id) FROM sales.orders GROUP BY 1"
         cli.run("apply", FILES | {"default/rollup.sql": rollup})

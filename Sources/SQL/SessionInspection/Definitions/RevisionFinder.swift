@@ -92,7 +92,9 @@ struct RevisionFinder: StatementWork {
             return Revision(
                 from: object, to: statements, made: try? streamObject(parsed, Identifier(object.name, position: 1)))
         }
-        func isStored(_ sql: String) -> Bool { !old.isInvalid && Spelling.isSame(old.statements.first, sql) }
+        func isStored(_ sql: String) -> Bool {
+            !old.isInvalid && Spelling.isSame(old.statements.first.map(Self.withoutSchema), Self.withoutSchema(sql))
+        }
         if isStored(parsed.text.creating(orReplace: false)) { return .unchanged }
         var create: CreateView
         switch parsed.statement {
@@ -105,6 +107,16 @@ struct RevisionFinder: StatementWork {
         guard let new = try? await context.preview(create, parsed, replacing: view) else { return Revision(.recreate) }
         if isStored(new.createStatement(query: new.definition)) { return .unchanged }
         return view.isMaterialized ? Revision(.recreate) : .replacement
+    }
+
+    /// A CREATE VIEW without the schema of the view's own name, which its key has.
+    private static func withoutSchema(_ sql: String) -> String {
+        guard let text = try? SQLText(sql), let word = text.tokens.firstIndex(where: { text.isWord($0, "view") }),
+            text.token(at: word + 2).kind == .dot
+        else { return sql }
+        var edits = TextEdits(text)
+        edits.replace(text.token(at: word + 1).start..<text.token(at: word + 2).end, " ")
+        return edits.sql
     }
 
     private func streamObject(_ parsed: ParsedQuery, _ name: Identifier) throws(LeibrixError) -> StreamObject? {
