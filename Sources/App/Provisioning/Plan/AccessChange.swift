@@ -252,7 +252,8 @@ extension Definition {
             let rest: Substring = call.drop { $0 == "'" }
             let name: Substring = rest.prefix { $0 != "'" }
             let next: Substring = rest.dropFirst(name.count).drop { $0 == "'" }
-            let isConstant: Bool = call.first == "'" && [")", ",", "::text)", "::text,"].contains { next.hasPrefix($0) }
+            let isConstant: Bool =
+                call.first == "'" && [")", ",", "::text)", "::text,"].contains { next.hasPrefix($0) }
             return !isConstant || name == setting.lowercased()
         }
     }
