@@ -26,6 +26,7 @@
 #include "../functions/types/order.cpp"
 #include "../functions/text/patterns.cpp"
 #include "../functions/text/regex.cpp"
+#include "../functions/text/regex_groups.cpp"
 #include "../functions/text/regex_size.cpp"
 #include "../functions/text/regex_syntax.cpp"
 #include "../functions/types/subscripts.cpp"

@@ -19,9 +19,17 @@ struct Search {
 			Fail(failures::INVALID_OPTION, "22023", "invalid value for parameter \"start\": " + std::to_string(start));
 		}
 		if (start == 1 || start - 1 <= CountCharacters(text)) {
-			matches = Pattern::Of(row.Text(1), flags).Find(text, ByteOf(text, start - 1), count_max);
+			pattern = &Pattern::Of(row.Text(1), flags);
+			matches = pattern->Find(text, ByteOf(text, start - 1), count_max);
 		}
 	}
+	// A match whose groups are to be read.
+	Match Divided(Match match) const {
+		pattern->Divide(text, match);
+		return match;
+	}
+	// Group 0 is the whole match.
+	Span Group(const Match &match, idx_t group) const { return group == 0 ? match[0] : Divided(match)[group]; }
 	std::optional<string> Part(const Span &span) const {
 		return span.Exists() ? std::optional<string>(string(text.substr(span.begin, span.end - span.begin))) : std::nullopt;
 	}
@@ -29,7 +37,8 @@ struct Search {
 	int32_t Place(int64_t byte) const {
 		return static_cast<int32_t>(CountCharacters(text.substr(0, byte))) + 1;
 	}
-	Value Groups(const Match &match) const {
+	Value Groups(const Match &found) const {
+		const Match match = Divided(found);
 		vector<std::optional<string>> items;
 		for (idx_t i = match.size() > 1 ? 1 : 0; i < match.size(); i++) {
 			items.push_back(Part(match[i]));
@@ -39,6 +48,7 @@ struct Search {
 	RegexFlags flags;
 	std::string_view text;
 	vector<Match> matches;
+	const Pattern *pattern = nullptr;
 };
 
 std::optional<Value> First(const Row &row) {
@@ -73,7 +83,7 @@ std::optional<string> Substring(const Row &row) {
 	idx_t group = Number(row, 5, 0, "subexpr", 0);
 	Search search(row, 4, Number(row, 2, 1, "start", 1), wanted);
 	bool is_there = wanted <= search.matches.size() && group < search.matches[wanted - 1].size();
-	return is_there ? search.Part(search.matches[wanted - 1][group]) : std::nullopt;
+	return is_there ? search.Part(search.Group(search.matches[wanted - 1], group)) : std::nullopt;
 }
 
 // regexp_instr(text, pattern [, start [, N [, endoption [, flags [, group]]]]])
@@ -85,11 +95,11 @@ int32_t Place(const Row &row) {
 	if (end > 1) {
 		Fail(failures::INVALID_OPTION, "22023", "invalid value for parameter \"endoption\": " + std::to_string(end));
 	}
-	if (wanted > search.matches.size() || group >= search.matches[wanted - 1].size() || !search.matches[wanted - 1][group].Exists()) {
+	if (wanted > search.matches.size() || group >= search.matches[wanted - 1].size()) {
 		return 0;
 	}
-	auto &span = search.matches[wanted - 1][group];
-	return search.Place(end == 1 ? span.end : span.begin);
+	const Span span = search.Group(search.matches[wanted - 1], group);
+	return span.Exists() ? search.Place(end == 1 ? span.end : span.begin) : 0;
 }
 
 // What a replacement says: \1 to \9, \& for all.
@@ -114,6 +124,7 @@ void Append(string &result, const Search &search, const Match &match, std::strin
 string Replaced(const Search &search, std::string_view replacement, idx_t wanted) {
 	string result;
 	idx_t copied = 0;
+	const bool may_name_groups = replacement.find('\\') != std::string_view::npos;
 	for (idx_t i = 0; i < search.matches.size(); i++) {
 		if (wanted != 0 && i + 1 != wanted) {
 			continue;
@@ -121,7 +132,11 @@ string Replaced(const Search &search, std::string_view replacement, idx_t wanted
 		CheckRunningCall(result.size());
 		auto &match = search.matches[i];
 		result += search.text.substr(copied, match[0].begin - copied);
-		Append(result, search, match, replacement);
+		if (may_name_groups) {
+			Append(result, search, search.Divided(match), replacement);
+		} else {
+			result += replacement;
+		}
 		copied = match[0].end;
 	}
 	return result + string(search.text.substr(copied));
@@ -206,7 +221,10 @@ std::optional<string> SimilarPart(const Row &row) {
 
 std::optional<string> PatternPart(const Row &row) {
 	Search search(row, 2, 1, 1);
-	return search.matches.empty() ? std::nullopt : search.Part(search.matches[0][search.matches[0].size() > 1 ? 1 : 0]);
+	if (search.matches.empty()) {
+		return std::nullopt;
+	}
+	return search.Part(search.Group(search.matches[0], search.matches[0].size() > 1 ? 1 : 0));
 }
 
 bool IsMatch(const Row &row) {

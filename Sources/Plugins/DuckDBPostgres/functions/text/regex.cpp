@@ -1,3 +1,4 @@
+#include "regex_groups.hpp"
 #include "regex_syntax.hpp"
 #include "../running_call.hpp"
 
@@ -62,11 +63,14 @@ Pattern::Pattern(std::string_view pattern, const RegexFlags &flags) {
 	} else {
 		first.emplace(written);
 	}
+	if (written.find('|') != string::npos && written.find("\\g{") == string::npos) {
+		divider = GroupDivider::Of(written);
+	}
 }
 
 std::optional<idx_t> Pattern::GroupsForEngine() const {
 	duckdb_re2::Match match;
-	if (needs_second || preference != Preference::FIRST ||
+	if (needs_second || divider || preference != Preference::FIRST ||
 	    !duckdb_re2::RegexMatch(string(), match, duckdb_re2::Regex("(?:" + written + ")|"))) {
 		return std::nullopt;
 	}
@@ -112,6 +116,11 @@ idx_t BytesOfMatches(const vector<Match> &matches) {
 	return matches.empty() ? 0 : matches.size() * (sizeof(Match) + matches[0].size() * sizeof(Span));
 }
 
+[[noreturn]] void FailComplex() {
+	Fail("LBX-3006", "54001",
+	     "regular expression is too complex for this text\nRepeat fewer parts that can match the same characters.");
+}
+
 idx_t AfterEmpty(std::string_view text, idx_t at) {
 	return at < text.size() ? NextCharacter(text, at) : at + 1;
 }
@@ -148,7 +157,7 @@ vector<Match> Pattern::FindSecond(std::string_view text, idx_t from, idx_t count
 			break;
 		}
 		if (count < 0) {
-			Fail("LBX-3006", "54001", "regular expression is too complex for this text\nRepeat fewer parts that can match the same characters.");
+			FailComplex();
 		}
 		auto places = pcre2_get_ovector_pointer_8(data.get());
 		if (auto end = PreferredEnd(text, places[0]); end >= 0 && end != static_cast<int64_t>(places[1])) {
@@ -216,6 +225,16 @@ vector<Match> Pattern::Find(std::string_view text, idx_t from, idx_t count_max) 
 		matches.push_back(std::move(*match));
 	}
 	return matches;
+}
+
+void Pattern::Divide(std::string_view text, Match &match) const {
+	if (!divider) {
+		return;
+	}
+	pcre2_set_match_limit_8(second_engine.context, STEPS_MAX / (1 + match.size() / 8));
+	if (!divider->Divide(text, match, second_engine.context)) {
+		FailComplex();
+	}
 }
 
 bool Pattern::Matches(std::string_view text) const {

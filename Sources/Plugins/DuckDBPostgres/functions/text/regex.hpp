@@ -40,6 +40,8 @@ using Match = vector<Span>;
 // says that this is the same. UNKNOWN is for a pattern with back references, of which they can find no other.
 enum class Preference : uint8_t { FIRST, LONGEST, SHORTEST, UNKNOWN };
 
+class GroupDivider;
+
 class Pattern {
 public:
 	// Compiled patterns are kept a thread, so the reference is valid until the thread asks for another one. Throws 2201B.
@@ -48,6 +50,8 @@ public:
 	bool Matches(std::string_view text) const;
 	// All matches from the byte `from` on, from the left; at most `count_max` of them.
 	vector<Match> Find(std::string_view text, idx_t from = 0, idx_t count_max = idx_t(-1)) const;
+	// For a match whose groups are read: Find gives those of the first alternatives that fit, and this PostgreSQL's.
+	void Divide(std::string_view text, Match &match) const;
 	// The pattern for the engine's own functions; empty where RE2 does not do it.
 	const string &ForEngine() const {
 		return needs_second ? nothing : written;
@@ -72,6 +76,7 @@ private:
 	Preference preference = Preference::FIRST;
 	std::optional<duckdb_re2::Regex> first;
 	mutable std::unique_ptr<pcre2_code_8, Free> second;
+	std::shared_ptr<const GroupDivider> divider;
 };
 
 } // namespace lbx
