@@ -1,7 +1,10 @@
 // Clients that do not speak UTF-8: what they send becomes UTF-8 before it is read, and what is sent to them becomes theirs when the output buffer
 // leaves. Everything in between knows one encoding. Those here have one byte a character; its lower half is ASCII.
 internal import Base
+internal import Columnar
+internal import Doorway
 internal import Reactor
+internal import ValueFormats
 
 struct ClientEncoding {
     let name: String
@@ -54,7 +57,7 @@ struct ClientEncoding {
         return Array(String(text).utf8)
     }
 
-    /// What is not UTF-8, as binary values are, stays as it is. Throws for a character that the client has no byte for.
+    /// What is not UTF-8 stays as it is. Throws for a character that the client has no byte for.
     func encoded(_ given: [UInt8]) throws(LeibrixError) -> [UInt8] {
         guard given.contains(where: { $0 > 127 }), let text = String(validating: given, as: UTF8.self) else { return given }
         var result: [UInt8] = []
@@ -81,9 +84,27 @@ struct OutputRecoder {
     /// After a row that cannot be told the client, the rest of its statement is left out.
     private var skips = false
 
+    /// The portals that have run since the buffer last left, each with the byte from which the rows are its own.
+    private var runs: [(offset: Int, portal: Portal)] = []
+    /// Of the rows at hand; a cell of the text format counts as a varchar.
+    private var cellTypes: [DataType] = []
+
     init(_ encoding: ClientEncoding) { self.encoding = encoding }
 
+    mutating func expectRows(of portal: Portal, from offset: Int) {
+        runs.removeAll { $0.offset >= offset }
+        runs.append((offset, portal))
+    }
+
+    private mutating func advance(to offset: Int) {
+        guard let count = runs.lastIndex(where: { $0.offset <= offset }).map({ $0 + 1 }) else { return }
+        let portal: Portal = runs[count - 1].portal
+        cellTypes = zip(portal.statement.columns, portal.formats).map { $1 == .binary ? $0.type : .varchar }
+        runs.removeFirst(count)
+    }
+
     mutating func recode(_ output: ByteBuffer) {
+        defer { advance(to: .max) }
         let given = output.bytes(at: 0, count: output.count)
         guard skips || given.contains(where: { $0 > 127 }) else { return }
         output.truncate(to: 0)
@@ -91,6 +112,7 @@ struct OutputRecoder {
         while next + 5 <= given.count {
             let length = given[(next + 1)..<(next + 5)].reduce(0) { $0 << 8 | Int($1) }
             let body = Array(given[(next + 5)..<(next + 1 + length)])
+            advance(to: next)
             write(given[next], body, to: output)
             next += 1 + length
         }
@@ -127,20 +149,9 @@ struct OutputRecoder {
 
     /// int16 columns · for each: int32 length (-1 is NULL) · bytes
     private func row(_ body: [UInt8]) throws(LeibrixError) -> [UInt8] {
-        var result = Array(body.prefix(2))
-        var next = 2
-        while next + 4 <= body.count {
-            let length = Int(Int32(bitPattern: body[next..<(next + 4)].reduce(0) { $0 << 8 | UInt32($1) }))
-            next += 4
-            guard length >= 0 else {
-                result += [0xFF, 0xFF, 0xFF, 0xFF]
-                continue
-            }
-            let cell = try encoding.encoded(Array(body[next..<(next + length)]))
-            result += (0..<4).map { UInt8(truncatingIfNeeded: cell.count >> (24 - 8 * $0)) } + cell
-            next += length
+        try BinaryTexts(convert: encoding.encoded).cells(body, from: 2) {
+            $0 < cellTypes.count ? cellTypes[$0] : .varchar
         }
-        return result
     }
 
     /// int16 columns · for each: its name and a zero · 18 bytes of numbers

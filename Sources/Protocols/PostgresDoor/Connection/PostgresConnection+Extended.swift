@@ -114,8 +114,17 @@ extension PostgresConnection {
     }
 
     private func parameters(_ bind: BindMessage, _ statement: PreparedStatement) throws(LeibrixError) -> [Value] {
-        try ParameterDecoder(context: context, session: session).values(
-            bind.parameters, formats: bind.parameterFormats, types: statement.parameterTypes)
+        var raw: [[UInt8]?] = bind.parameters
+        // Those of the text format were converted with their message.
+        if let encoding = recoder?.encoding {
+            let formats: [WireFormat] = try WireFormat.expand(bind.parameterFormats, count: raw.count, of: "parameter")
+            for (place, type) in zip(raw.indices, statement.parameterTypes) where formats[place] == .binary {
+                guard let bytes = raw[place] else { continue }
+                raw[place] = try BinaryTexts(convert: encoding.decoded).converted(bytes, type)
+            }
+        }
+        return try ParameterDecoder(context: context, session: session).values(
+            raw, formats: bind.parameterFormats, types: statement.parameterTypes)
     }
 
     private func open(_ bind: BindMessage, _ statement: PreparedStatement, _ parameters: [Value]) throws(LeibrixError) {

@@ -9,7 +9,12 @@ extension PostgresConnection {
     /// Runs a portal, or goes on with it. `rowsMax` 0 is all rows; `describes` sends RowDescription first.
     func run(_ portal: Portal, rowsMax: Int, describes: Bool) throws(LeibrixError) -> Step<Void> {
         guard let session else { return .done }
-        if recoder != nil { try refuseBinary(portal) }
+        if recoder != nil {
+            try refuseBinaryCopy(portal)
+            // Planning it again may replace a description that has not been sent.
+            let offset: Int = unsent?.descriptionRange?.lowerBound ?? output.count
+            recoder?.expectRows(of: portal, from: offset)
+        }
         switch portal.statement.outcome {
         case .empty: return .done(output.emptyQueryResponse())
         case .command:
@@ -105,16 +110,16 @@ extension PostgresConnection {
         }
     }
 
-    /// The recoder knows no types, and would change the bytes of a number that happen to be UTF-8.
-    private func refuseBinary(_ portal: Portal) throws(LeibrixError) {
+    /// The recoder knows no types of its rows, and would change the bytes of a number that happen to be UTF-8.
+    private func refuseBinaryCopy(_ portal: Portal) throws(LeibrixError) {
         let isBinary: Bool =
             switch portal.statement.outcome {
             case .copyOut(let format, _), .copyIn(let format, _): format.kind == .binary && format.arrow == nil
-            default: portal.formats.contains(.binary)
+            default: false
             }
         guard isBinary else { return }
         throw LeibrixError(
-            .notSupported, "the binary format is not supported with this client_encoding",
+            .notSupported, "binary COPY is not supported with this client_encoding",
             hint: "SET client_encoding TO 'UTF8', or use the text format.")
     }
 
