@@ -138,6 +138,13 @@ def numerics():
     equal(rows(f"SELECT '{largest}'::numeric, 0.0::numeric"), [(Decimal(largest), 0)])
     for value in "NaN", "-Infinity", "1e20", largest + "5", "1e-19":
         refused("flight_numeric", rows, f"SELECT '{value}'::numeric")
+    long = "0.1234567890123456789012345"
+    server.execute(f"CREATE TABLE wide (x numeric(50, 25)); INSERT INTO wide VALUES ({long})")
+    equal(rows(f"SELECT x, {long}::numeric(50, 25), 0.5::numeric(60, 40) FROM wide"),
+          [(Decimal(long), Decimal(long), Decimal("0.5"))])
+    server.execute("DROP TABLE wide")
+    for value in "'1e13'::numeric(50, 25)", f"'0.1{'0' * 38}1'::numeric(60, 40)", f"'{10**38}'::hugeint":
+        refused("does not fit", rows, f"SELECT {value}")
     with server.adbc() as own:
         own.adbc_connection.set_options(**{"adbc.flight.sql.session.option.flight_numeric": "text"})
         equal(rows("SELECT 'NaN'::numeric, avg(2)", on=own), [("NaN", "2.0000000000000000")])

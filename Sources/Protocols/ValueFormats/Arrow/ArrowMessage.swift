@@ -68,6 +68,7 @@ package struct ArrowMessage {
             guard
                 ArrowType.of(told.type).kind == .text || Self.fits(column.type, told.type)
                     || told.type == ArrowNumeric.type || told.type == ArrowNumeric.replacing(in: column.type.base)
+                    || column.type == .numeric && ArrowType.of(told.type).kind == .decimal
             else {
                 throw LeibrixError(
                     .typeMismatch, "column \"\(told.name)\" was described as \(told.type), and is \(column.type)",
@@ -104,7 +105,7 @@ package struct ArrowMessage {
         case .boolean: addBits(rows) { column.isValid($0) && column.load($0, as: UInt8.self) != 0 }
         case .text, .binary: try addStrings(column, rows)
         case .interval: try addIntervals(column, rows)
-        case .decimal where !Self.fits(column.type, told): try addNumerics(column, rows)
+        case .decimal where !Self.fits(column.type, told): try addNumerics(column, rows, as: told)
         case .structure:
             for (child, type) in zip(column.children, Self.children(of: told)) { try add(child, rows, as: type) }
         case .list, .map:
@@ -122,6 +123,11 @@ package struct ArrowMessage {
             addBuffer(offsets)
             try add(column.children[0], items, as: Self.children(of: told)[0])
         default:
+            if column.type.base == .hugeInt {
+                for row in rows where column.isValid(row) {
+                    try ArrowNumeric.requireFit(hugeInt: column.load(row, as: Int128.self))
+                }
+            }
             switch column.type.physicalWidth {
             case 1: addNumbers(column, rows, Int8.self, kind)
             case 2: addNumbers(column, rows, Int16.self, kind)
@@ -142,13 +148,17 @@ package struct ArrowMessage {
         }
     }
 
-    private mutating func addNumerics(_ column: Column, _ rows: some Collection<Int>) throws(LeibrixError) {
+    private mutating func addNumerics(_ column: Column, _ rows: some Collection<Int>, as told: DataType)
+        throws(LeibrixError)
+    {
+        let scale: Int = if case .decimal(_, let scale) = told { Int(scale) } else { 0 }
         let text = ByteBuffer()
         var values: [Int128] = []
         for row in rows {
             text.truncate(to: 0)
             if column.isValid(row) { ValueText(context: context).append(column, row, to: text) }
-            values.append(text.isEmpty ? 0 : try ArrowNumeric.unscaled(text.bytes(at: 0, count: text.count)))
+            values.append(
+                text.isEmpty ? 0 : try ArrowNumeric.unscaled(text.bytes(at: 0, count: text.count), scale: scale))
         }
         addBuffer(values)
     }

@@ -81,6 +81,13 @@ package struct Namespace: Sendable {
             if known.category == "S", case .integer(let length)? = syntax.modifiers.first?.kind, (1...AnalysisLimits.lengthMax).contains(length) {
                 type.modifier = Int32(length + 4)
             }
+            // The engine knows the digits of narrower ones.
+            if type.oid == PostgresOID.numeric, case .integer(let precision)? = syntax.modifiers.first?.kind,
+                case .integer(let scale)? = syntax.modifiers.dropFirst().first?.kind, (39...1_000).contains(precision),
+                (0...precision).contains(scale)
+            {
+                type.modifier = Int32(precision << 16 | scale) + 4
+            }
             return type
         }
         guard let own = (schema.map { [$0] } ?? searchPath).firstNonNil({ catalog.type(schema: $0, name: name) }) else {

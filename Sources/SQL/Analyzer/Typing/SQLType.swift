@@ -70,7 +70,7 @@ package enum PostgresOID {
     static let timestamp: UInt32 = 1114
     static let timestampArray: UInt32 = 1115
     static let interval: UInt32 = 1186
-    static let numeric: UInt32 = 1700
+    package static let numeric: UInt32 = 1700
     static let record: UInt32 = 2249
     static let any: UInt32 = 2276
     package static let void: UInt32 = 2278

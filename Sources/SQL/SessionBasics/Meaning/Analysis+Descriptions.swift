@@ -22,7 +22,8 @@ extension Analysis {
 
 extension SQLType {
     fileprivate func refines(_ held: DataType) -> Bool {
-        held == .varchar
+        if held == .numeric { return oid == PostgresOID.numeric && modifier >> 16 > 38 }
+        return held == .varchar
             ? [PostgresOID.varchar, PostgresOID.bpchar, PostgresOID.name, PostgresOID.void].contains(oid) : held == .list(.varchar) && oid == PostgresOID.varcharArray
     }
 }
