@@ -476,6 +476,32 @@ def promotion():
 
 
 @checked
+def rival_promotions():
+    """a follower that another overtakes while it waits for the primary is told so, and goes on following"""
+    server = primary("main")
+    execute(server, "CREATE TABLE t AS SELECT 1 AS n")
+    first, second = (serve(name, "--follow", url, "--archive-interval", "100ms") for name in ("first", "second"))
+    settle(server)
+    answers = {}
+
+    def promote(follower):
+        answers[follower.folder] = failure(follower.connect().execute, "SELECT pg_promote()")
+
+    threads = [threading.Thread(target=promote, args=(follower,)) for follower in (first, second)]
+    os.kill(server.process.pid, signal.SIGSTOP)
+    try:
+        for epoch, thread in enumerate(threads, 2):
+            thread.start()
+            until(lambda: os.path.exists(f"{folder}/archive/owners/{epoch}"))
+    finally:
+        os.kill(server.process.pid, signal.SIGCONT)
+    for thread in threads:
+        thread.join()
+    assert "has just taken" in str(answers[first.folder]) and not answers[second.folder], answers
+    equal(one(first, "SELECT pg_is_in_recovery()"), True)
+
+
+@checked
 def follower_views():
     """a follower has the materialized views over tables, with their grants and policies, through changes and reloads"""
     server = primary("main")

@@ -135,9 +135,11 @@ package struct ArchiveRestore {
     /// can still upload them. Blocks.
     package func promote(_ ownership: Ownership, awaiting pace: ArchiveOptions) throws(LeibrixError) -> LeibrixError? {
         let epoch: Int = try ownership.takeOver()
-        guard try awaitAnswer(pace) else { return try fence(epoch: epoch, isComplete: false) }
-        let missing: [DatabaseName] = try awaitDatabases(pace)
-        guard let first = missing.first else { return try fence(epoch: epoch, isComplete: true) }
+        let hasAnswered: Bool = try awaitAnswer(pace)
+        let missing: [DatabaseName] = hasAnswered ? try awaitDatabases(pace) : []
+        // Another follower may have been promoted during those waits.
+        try ownership.requireNoSuccessor(of: epoch)
+        guard let first = missing.first else { return try fence(epoch: epoch, isComplete: hasAnswered) }
         throw LeibrixError(
             .objectInUse,
             "the follower was not promoted: the primary has not uploaded the last commits of \(first.description)"

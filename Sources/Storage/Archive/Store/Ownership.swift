@@ -155,11 +155,17 @@ package final class Ownership: Sendable {
     func takeOver() throws(LeibrixError) -> Int {
         let owners = try owners()
         if owners.last == name { return owners.count }
-        guard try claim(owners.count + 1) else {
-            throw LeibrixError(
-                .objectInUse, "another server has just taken \(bucket.location) over", hint: "Follow that one.")
-        }
+        guard try claim(owners.count + 1) else { throw overtaken }
         return owners.count + 1
+    }
+
+    /// Blocks.
+    func requireNoSuccessor(of epoch: Int) throws(LeibrixError) {
+        guard try bucket.read(Self.object(epoch + 1)) == nil else { throw overtaken }
+    }
+
+    private var overtaken: LeibrixError {
+        LeibrixError(.objectInUse, "another server has just taken \(bucket.location) over", hint: "Follow that one.")
     }
 
     /// Waits for a closing writer's last round. While the bucket answers nothing, all writers of the process share one
