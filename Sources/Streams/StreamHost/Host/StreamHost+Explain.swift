@@ -36,14 +36,18 @@ extension StreamHost {
     }
 
     /// With the sources that its tables would be to the engine, for as long as it takes.
-    func explainUnmade(_ object: StreamObject) throws(LeibrixError) -> StreamReport {
+    func explainUnmade(_ object: StreamObject, with functions: EngineFunctions? = nil) throws(LeibrixError)
+        -> StreamReport
+    {
         var shown = object
         var object = object
         object.name = "\(object.name)\u{1}explained"
         return try defining { () throws(LeibrixError) in
             defer { dropSources(object) }
             try atRest { () throws(LeibrixError) in try makeSources(object) }
-            var explanation = try engine.explain(try following(object, parser.read(object)), Self.options(object), library: library(object), late: object.lateName)
+            var explanation = try engine.explain(
+                try following(object, parser.read(object)), Self.options(object), library: functions ?? library(object),
+                late: object.lateName)
             let names = Dictionary(
                 object.tables.map { ($0.source(of: object.name).lowercased(), "\($0.schema).\($0.name)") }
                     + object.lookups.map { ($0.source(of: object.name).lowercased(), "\($0.schema).\($0.name)") }) { first, _ in first }

@@ -162,7 +162,7 @@ public final class StreamHost: @unchecked Sendable {
     let rejected = Lock<[Int64: RejectedRows]>([:])
     /// Of streams that know no session's settings.
     let functions: EngineFunctions
-    private let refusals: FunctionRefusals
+    let refusals: FunctionRefusals
     /// By the object's name and its time zone.
     private let libraries = Lock<[String: EngineFunctions]>([:])
     let database: Database

@@ -31,6 +31,10 @@ final class EngineFunctions: FunctionLibrary {
     /// Why the last row failed for which an expression had no value.
     var lastFailure: String? { last.withLock { $0 } }
 
+    private let hasRounded = Lock(false)
+    /// Whether one of its expressions so far is a quotient that lacks some of a SELECT's digits.
+    var roundsQuotients: Bool { hasRounded.withLock { $0 } }
+
     var hasDuckDBAccessors: Bool? { engine.meaning?.hasDuckDBAccessors }
     var provesDigits: Bool { isExact && engine.meaning?.provesDigits == true }
     var planVersion: StreamPlanVersion { engine.meaning?.planVersion ?? .first }
@@ -54,6 +58,7 @@ final class EngineFunctions: FunctionLibrary {
             throw LeibrixError(
                 .streamNotSupported, "a function that aggregates is not for streams", hint: "Write out its aggregates.")
         }
+        if made.type == .numeric, !isExact, sql.contains("/") { hasRounded.withLock { $0 = true } }
         // Other streams compute with decimals. Checkpoints hold quotients with 16 digits behind the point.
         if made.type == .numeric, !isExact { return try queried("CAST(\(sql) AS \(sql.contains("/") ? .decimal(width: 38, scale: 16) : made.type.followed))", types) }
         if carriesEnums, let type = made.type.enumAsText {

@@ -102,6 +102,7 @@ struct QueryInputs {
             guard case .alias(let name, .varchar) = column.type, column.type != .numeric else { return false }
             return !name.lowercased().hasPrefix("json") && words.contains(column.name)
         }
+        let mayBecomeExact: Bool = object.number == 0 || object.isExact
         let wasRounding: Bool = object.meaning?.roundsNumerics == true
         try follow(&object, words, isExact: isOfTables || readsNumerics || readsOwnTypes)
         // A lookup's server compares its keys itself, and is asked by the bare columns.
@@ -115,6 +116,30 @@ struct QueryInputs {
             if readsNumerics, !wasRounding { try refuseRounding(object) }
         }
         if isPostgres, serialized.contains("numeric"), losesDigits(object) { try follow(&object, words, isExact: true) }
+        if isPostgres, mayBecomeExact, !object.isExact, !asksLookup { try preferExact(&object, words) }
+    }
+
+    /// How a serialized query names the types that do not compare as their texts do, or the functions that make them.
+    private static let orderedTypes: [String] =
+        ["tsvector\"", "tsquery\""] + (["inet", "cidr", "citext"] + DataType.rangeElements.keys).map { "\"\($0)\"" }
+
+    /// Only an exact stream has all digits of a quotient, and the order of the types that it casts a text to.
+    private func preferExact(_ object: inout StreamObject, _ words: MentionedNames) throws(LeibrixError) {
+        let lowered: String = serialized.lowercased()
+        let makesOwnTypes: Bool = Self.orderedTypes.contains { lowered.contains($0) }
+        guard makesOwnTypes || roundsQuotients(object) else { return }
+        var exact: StreamObject = object
+        try follow(&exact, words, isExact: true)
+        if (try? host.explainUnmade(exact)) != nil { object = exact }
+    }
+
+    private func roundsQuotients(_ object: StreamObject) -> Bool {
+        // A target with a fixed scale would stop the sink at the first quotient that does not end.
+        guard serialized.contains("/"), object.kind != .sink || object.connector == nil || object.writesAnyDigits else {
+            return false
+        }
+        let functions = EngineFunctions(host.database, host.refusals, object.meaning)
+        return (try? host.explainUnmade(object, with: functions)) != nil && functions.roundsQuotients
     }
 
     private func refuseRounding(_ object: StreamObject) throws(LeibrixError) {
