@@ -2,6 +2,7 @@
 
 usage: silent_differences.py LEIBRIX FOLDER [CHECK...]
 """
+import random
 from decimal import Decimal
 
 from check import done, equal
@@ -115,14 +116,117 @@ with running:
 
     @checked
     def encodings():
-        """COPY converts a client's text once, and binary results are not converted"""
+        """COPY converts a client's text once, and the binary format has only its texts converted"""
         link = server.connect()
         link.execute("CREATE TABLE latin (t text)")
         link.execute("SET client_encoding = LATIN1")
         with link.cursor().copy("COPY latin FROM STDIN") as copy:
             copy.write(b"\xe9\n")
         equal(server.rows("TABLE latin"), [("é",)])
-        equal(failure(link.cursor(binary=True).execute, "SELECT 50089").sqlstate, "0A000")
+        links[0].execute("SET client_encoding = LATIN1")
+        for side in links[0], link:
+            # The bytes of 50089 end with those of é in UTF-8.
+            sql = "SELECT 50089, %b::text, length(%b::text), %b::text[], %b::int, ARRAY[50089], %b::bytea"
+            values = ["é", "é", ["ä", None], 50089, "é".encode()]
+            wanted = (50089, "é", 1, ["ä", None], 50089, [50089], "é".encode())
+            equal(side.cursor(binary=True).execute(sql, values).fetchone(), wanted)
+            with side.pipeline():
+                cursors = [side.cursor(binary=True).execute(f"SELECT {value}") for value in ("50089", "'é'", "50089")]
+            equal([cursor.fetchone()[0] for cursor in cursors], [50089, "é", 50089])
+        links[0].execute("RESET client_encoding")
+        equal(failure(link.execute, "COPY latin TO STDOUT (FORMAT binary)").sqlstate, "0A000")
+
+    @checked
+    def lengths():
+        """casts cut to the lengths of elements, fields, names and bits, and columns check them"""
+        both("""CREATE DOMAIN brief AS varchar(3); CREATE DOMAIN positive AS int CHECK (VALUE > 0);
+            CREATE TYPE tag AS (s varchar(3), n positive); CREATE TYPE tagged AS (t tag, more varchar(3)[]);
+            CREATE TABLE limited (n name, o oid, tags tag[], nested tagged, words varchar(3)[])""")
+        for value in "ARRAY['abcdé', NULL, 'äöüß']", "'{abcdef,x}'", "ARRAY[['abcd'], ['e']]", "NULL", "'{}'":
+            same(f"SELECT {value}::varchar(3)[]::text")
+        same("SELECT ARRAY['abcd']::char(3)[]::text, ARRAY['abcd']::brief[]::text")
+        same("SELECT %s::varchar(3)[], ARRAY[%s]::varchar(3)[], %s::varchar(3)[] @> '{abc}'", [["abcd"], "abcd", ["abcd"]])
+        same("SELECT ROW(ROW('abcd', 1), NULL)::tagged::text, ARRAY[ROW('abcd', 1)]::tag[]::text")
+        same("SELECT B'101'::bit::text, X'7F'::bit::text, B'1'::bit::text, B'101'::\"bit\"::text")
+        same("SELECT repeat('é', 40)::name, %s::name, 'x'::name", ["y" * 70])
+        for side in links:
+            side.execute("INSERT INTO limited (n, o) VALUES (repeat('é', 40), 4294967295)")
+            side.execute("INSERT INTO limited (n, words) VALUES (%s, %s::varchar(3)[])", ["x" * 70, ["abcd"]])
+            side.execute("INSERT INTO limited (tags, nested) VALUES (ARRAY['(abc,1)'::tag, NULL], '(\"(abc,1)\",{abc})')")
+            with side.cursor().copy("COPY limited (n) FROM STDIN") as copy:
+                copy.write_row(["z" * 70])
+        same("SELECT n, o::bigint, words, tags::text, nested::text FROM limited ORDER BY n")
+        for column, value, state in (
+            ("o", "5000000000", "22003"), ("o", "-1::bigint", "22003"), ("tags", "ARRAY['(abcd,1)'::tag]", "22001"),
+            ("tags", "ARRAY['(a,-1)'::tag]", "23514"), ("nested", """'("(abcd,1)",)'""", "22001"),
+            ("nested", "'(,{abcd})'", "22001"),
+        ):
+            sql = f"INSERT INTO limited ({column}) VALUES ({value})"
+            equal((sql, [failure(side.execute, sql).sqlstate for side in links]), (sql, [state, state]))
+
+    @checked
+    def mixed_values():
+        """numbers of a UNION keep their scales as text, char(n) its blanks, and arrays must have one length"""
+        both("""CREATE TABLE mixed (a numeric(5, 0), b numeric(6, 2), c char(4), d char(6));
+            INSERT INTO mixed VALUES (0, 1.5, 'ab', 'ab'), (2, 2.5, NULL, 'ab')""")
+        for operator in "UNION ALL", "UNION":
+            rows = f"(SELECT a AS x FROM mixed {operator} SELECT b FROM mixed) q"
+            for text in "x::text", "x || ''", "concat(x)":
+                same(f"SELECT {text} FROM {rows} ORDER BY x")
+            same(f"SELECT count(*) FROM {rows} WHERE x::text = '0'")
+        for pattern in "ab", "ab__", "ab____", "ab%":
+            same(f"SELECT a FROM mixed WHERE coalesce(c, d) LIKE '{pattern}' ORDER BY a")
+            same(f"SELECT a FROM mixed, unnest(ARRAY[c]) x WHERE x LIKE '{pattern}' ORDER BY a")
+            same(f"SELECT count(*) FROM (SELECT unnest(ARRAY[c]) x FROM mixed) q WHERE x LIKE '{pattern}'")
+        chosen = "SELECT count(*) FROM (SELECT coalesce(c, d) x FROM mixed) q WHERE x"
+        same(f"{chosen} LIKE 'ab%' AND x::text LIKE 'ab'")
+        equal(failure(server.execute, f"{chosen} LIKE 'ab'").sqlstate, "0A000")
+        same("SELECT array_agg(ARRAY[a, b] ORDER BY a)::float8[] FROM mixed")
+        ragged = "SELECT array_agg(x) FROM (VALUES (ARRAY[1]), (ARRAY[1, 2])) v(x)"
+        equal([failure(side.execute, ragged).sqlstate for side in links], ["2202E"] * 2)
+
+    @checked
+    def groups():
+        """a match is divided among its groups as in PostgreSQL, whatever the order of the alternatives"""
+        for text, pattern in (
+            ("abcd", "(a|ab)(c|bcd)(d*)"), ("abcd", "((a|ab)(c|bcd))(d*)"), ("abcd", "(?:a|ab)(?:c|bcd)(d*)"),
+            ("https://a/b", "^(https?|ftp)://([^/]+)(.*)"), ("https://a", "^(http|https)(.*)$"), ("b", "(a|b)"),
+            ("Mrs X", r"^(Mr|Mrs)\.?\s*(.*)$"), ("a,b", "^(.*?)(,|$)"), ("x12ab", r"(?<=x)(\d|\d\d)([]0-9[:alpha:]]*)"),
+            ("abbaba", "((.*?|b?ba))(?:.|.*?)ba"), ("aaba", "(a(a*?|a*[ab]+))((aba)|a*?.)"),
+            ("1" * 200 + "@x", r"^((?:\w|\d)+)@(.*)"),
+        ):
+            same("SELECT regexp_match(t, %(p)s), substring(t FROM %(p)s), regexp_replace(t, %(p)s, '\\1-\\2')"
+                 " FROM unnest(ARRAY[%(t)s::text]) t", {"t": text, "p": pattern})
+        seed = 7
+        chance = random.Random(seed)
+
+        def part(depth):
+            if depth == 0 or chance.random() < 0.3:
+                return chance.choice(["a", "b", "ab", "ba", "a*", "b?", ".", "[ab]+"])
+            branches = ["".join(part(depth - 1) for _ in range(chance.randint(1, 2))) for _ in range(2)]
+            return chance.choice(["(", "(", "(?:"]) + "|".join(branches) + ")"
+
+        texts = ["".join(chance.choices("ab", k=chance.randint(1, 7))) for _ in range(12)]
+        for _ in range(150):
+            pattern = "(a|ab|)" + "".join(part(2) for _ in range(chance.randint(1, 2)))
+            same("SELECT t, regexp_match(t, %s) FROM unnest(%s::text[]) t ORDER BY t", [pattern, texts])
+
+    @checked
+    def streams():
+        """a view over a source has the digits of a quotient and the order of each type, and no user"""
+        source.execute("CREATE EXTENSION IF NOT EXISTS citext")
+        both("CREATE TABLE sample (t text, x numeric(10, 2), n int); INSERT INTO sample VALUES ('NaN', 1.01, 2000000001)")
+        server.execute("CREATE SOURCE samples (t text, x numeric(10, 2), n int)")
+        items = ["x / n", "t::tsvector > 'b'::tsvector", "x / 3 * 3 = x", "(t || 'A')::citext = 'nana'::citext",
+                 "('10.0.0.' || length(t))::inet > '9.0.0.0'::inet", "int4range(n, NULL) > '[9,10)'::int4range"]
+        for place, item in enumerate(items):
+            server.execute(f"CREATE MATERIALIZED VIEW sampled{place} AS SELECT {item} AS v FROM samples")
+        server.execute("INSERT INTO samples VALUES ('NaN', 1.01, 2000000001)")
+        for place, item in enumerate(items):
+            server.expect(f"SELECT v::text FROM sampled{place}", source.rows(f"SELECT ({item})::text FROM sample"))
+        for kind in "MATERIALIZED VIEW", "STREAM":
+            server.refuses(f"CREATE {kind} mine AS SELECT t FROM samples WHERE t = current_user", "on the user")
+        server.execute("CREATE MATERIALIZED VIEW mine AS SELECT t, current_user AS who FROM sample")
 
     @checked
     def digits():

@@ -8,6 +8,27 @@ extension EngineWriter {
 
     /// `isConstant` where the type stands before a text.
     func cast(_ operand: ExpressionSyntax, _ syntax: TypeSyntax, isConstant: Bool) -> Phrase {
+        if syntax.names.last == "name", syntax.dimensions == 0, mayExceed(63, operand) {
+            return "CAST(lbx_name(\(uncut(operand, TypeSyntax(names: ["text"]), isConstant: false))) AS name)"
+        }
+        let whole: Phrase = uncut(operand, syntax, isConstant: isConstant)
+        guard syntax.dimensions > 0, syntax.names.last == "varchar" || syntax.names.last == "bpchar",
+            let length = numbers(syntax).first, mayExceed(length, operand)
+        else { return whole }
+        return "lbx_cut_elements(\(whole), \(length))"
+    }
+
+    /// False for constants without a text of more bytes. Their casts stay plain, which indexes know.
+    private func mayExceed(_ bytes: Int64, _ value: ExpressionSyntax) -> Bool {
+        switch value.kind {
+        case .null: false
+        case .string(let string): string.utf8.count > bytes
+        case .array(let items): items.contains { mayExceed(bytes, $0) }
+        default: true
+        }
+    }
+
+    private func uncut(_ operand: ExpressionSyntax, _ syntax: TypeSyntax, isConstant: Bool) -> Phrase {
         // The engine's parser cannot tell a written bit(1) from its own BIT, which has any length.
         let hasWrittenLength: Bool = syntax.dimensions == 0 && (syntax.modifiers.first?.position ?? -1) >= 0
         if syntax.names.last == "bit", hasWrittenLength, numbers(syntax) == [1] {

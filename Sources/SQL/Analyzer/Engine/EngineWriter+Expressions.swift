@@ -26,7 +26,11 @@ extension EngineWriter {
             phrase = Phrase(sqlString(string))
             // The grammar makes constants of some words: EXTRACT(year FROM …).
             guard token(at: value.position).isString else { return phrase }
-        case .bits: return (try? text.rewritten(token(at: value.position).range)).map { Phrase($0.assemble { _ in "" }.sql) } ?? decline()
+        case .bits:
+            guard let rewritten = try? text.rewritten(token(at: value.position).range) else { return decline() }
+            let bits = Phrase(rewritten.assemble { _ in "" }.sql)
+            let isCut: Bool = text.notes.meanings[value.position] == .cast(QueryAnalyzer.firstBitType)
+            return isCut ? "lbx_fitted_bits(CAST(\(bits) AS BIT), 1)" : bits
         case .parameter(let number): phrase = text.parameterNumber(token(at: value.position)) == number ? Phrase(.parameter(number)) : decline()
         default: return nil
         }

@@ -21,7 +21,7 @@ extension QueryAnalyzer {
             operands.allSatisfy({ $0.type.map { rules.category($0.oid) != "A" && $0.oid != PostgresOID.bytea } ?? true }
             )
         {
-            refuseStyledText(of: operands)
+            convertToText(operands)
         }
         let found = overload(name, operands)
         if name == "@@", operands.allSatisfy({ $0.parameter != nil && $0.type?.oid ?? PostgresOID.unknown == PostgresOID.unknown }) {
@@ -83,6 +83,7 @@ extension QueryAnalyzer {
         if found.actual.result == PostgresOID.bpchar {
             // max() and lag() give one of their values, with its blanks.
             result.type?.modifier = Self.modifier(of: zip(values, found.actual.arguments).filter { $1 == PostgresOID.bpchar }.map(\.0), as: PostgresOID.bpchar)
+            if name == "unnest" { result.type?.modifier = values[0].type?.modifier ?? -1 }
         }
         let isOneOfThem: Bool = name == "min" || name == "max" || TypeRules.isPolymorphic(found.declared.result)
         if isOneOfThem, values.first?.type?.hasNanoseconds == true { result.type = result.type?.withNanoseconds }

@@ -18,17 +18,30 @@ extension QueryAnalyzer {
 
     mutating func check(cast operand: ExpressionSyntax, _ value: Typed, to syntax: TypeSyntax, _ type: SQLType?) {
         guard let type else { return }
-        if rules.category(type.oid) == "S" { refuseStyledText(of: [value]) }
+        if rules.category(type.oid) == "S" { convertToText([value]) }
         // The engine checks the range of an oid only where it knows what is cast.
         if type.oid == PostgresType["oid"]?.oid, case .parameter? = value.untyped {
             _ = writeCast(to: "int8", at: operand.position)
         }
-        if case .row(let items) = operand.kind, let fields = rules.fields(of: type.oid) { cut(items, to: fields) }
+        cut(fieldsOf: operand, as: type.oid)
         // The engine's BIT has any length, and the grammar's has one bit.
-        guard syntax.names.last == "bit", syntax.dimensions == 0, syntax.modifiers.first?.position == -1,
-            value.text.map({ $0.utf8.count > 1 }) ?? value.type.map({ "SV".contains(rules.category($0.oid)) }) == true
+        guard syntax.names.last == "bit", syntax.dimensions == 0, syntax.modifiers.first?.position == -1 else { return }
+        if case .bits = operand.kind { return require(.cast(Self.firstBitType), at: operand.position) }
+        guard value.text.map({ $0.utf8.count > 1 }) ?? value.type.map({ "SV".contains(rules.category($0.oid)) }) == true
         else { return }
         refuse("a cast to bit without a length keeps only the first bit", hint: "Cast to varbit, or to bit(n).")
+    }
+
+    /// Marks a constant of bits of which a cast keeps the first.
+    static let firstBitType: String = "bit(1)"
+
+    /// For values that an expression makes text of.
+    mutating func convertToText(_ values: [Typed]) {
+        refuseStyledText(of: values)
+        // The engine gives the numbers of a set operation the largest scale. That is faster, until digits are shown.
+        guard values.contains(where: { $0.type == SQLType(PostgresOID.numeric) && $0.origin == nil }) else { return }
+        for position in mixedScales { _ = writeCast(to: "\(DataType.numeric)", at: position) }
+        mixedScales = []
     }
 
     /// For values that become text. The engine writes them in the default styles.
@@ -47,8 +60,8 @@ extension QueryAnalyzer {
 
     /// For a call of a function that makes text of its arguments, or in its body.
     mutating func checkStyles(ofCall name: String, _ arguments: [Typed]) {
+        if Self.textMakers.contains(name) { convertToText(arguments) }
         guard !namespace.changedStyles.isEmpty else { return }
-        if Self.textMakers.contains(name) { refuseStyledText(of: arguments) }
         // One that runs statements has each of them analyzed.
         for function in functions[name] ?? [] where !function.runsStatements {
             let types: [SQLType?] = function.arguments.map { namespace.type(written: $0.type).map { SQLType($0) } }
@@ -75,9 +88,12 @@ extension QueryAnalyzer {
     }
 
     /// The engine's composite type does not know the lengths of its fields.
-    private mutating func cut(_ items: [ExpressionSyntax], to fields: [TableColumn]) {
-        for (item, field) in zip(items, fields) where field.type == .varchar && field.modifier != .anyLength {
-            guard case .length(let length)? = field.modifier else { continue }
+    mutating func cut(fieldsOf row: ExpressionSyntax, as type: UInt32) {
+        guard case .row(let items) = row.kind, let fields = rules.fields(of: type) else { return }
+        for (item, field) in zip(items, fields) {
+            if let inner = field.userType { cut(fieldsOf: item, as: inner.rawValue) }
+            guard field.type == .varchar, field.modifier != .anyLength, case .length(let length)? = field.modifier
+            else { continue }
             if case .null = item.kind { continue }
             if case .string(let text) = item.kind, text.unicodeScalars.count <= length { continue }
             if writeCast(to: "lbx_varchar(\(length))", at: item.castPosition) { continue }

@@ -53,7 +53,7 @@ extension QueryAnalyzer {
         case .operation(let name, let left, let right):
             let values = expressions([left, right], scope)
             if Self.comparisons.contains(name) { ignoreBlanks([left, right], values, at: expression.position) }
-            if Self.matches.contains(name) { pad([values[0]], at: expression.position) }
+            if Self.matches.contains(name) { pad(matched: left, values[0], by: right, at: expression.position) }
             return operation(name, values).computed(by: expression)
         case .prefix(let name, let operand): return operation(name, [self.expression(operand, scope)])
         case .call(let names, let arguments, let clauses):
@@ -106,6 +106,7 @@ extension QueryAnalyzer {
 
     /// The elements of an ARRAY under a cast are cast one by one: they need no common type.
     private mutating func cast(_ item: ExpressionSyntax, toArrayOf element: UInt32?, _ scope: Scope) {
+        if let element { cut(fieldsOf: item, as: element) }
         guard case .array(let items) = item.kind else { return coerce(expression(item, scope), to: element) }
         for inner in items { cast(inner, toArrayOf: element, scope) }
     }
@@ -119,7 +120,7 @@ extension QueryAnalyzer {
                 ignoreBlanks([left, right], [value, Typed(oid: element)], at: position, as: .array)
                 notePlaced(compared: [value, array.openParameters.isEmpty ? Typed(oid: element) : array], by: name)
             }
-            if Self.matches.contains(name) { pad([value], at: position) }
+            if Self.matches.contains(name) { pad(matched: left, value, by: right, at: position) }
             guard let own = value.type, let element, let found = rules.operation(name, [own.oid, element]).overload else { return }
             coerce(value, to: found.actual.arguments[0])
             coerce(array, to: rules.array(of: found.actual.arguments[1]))

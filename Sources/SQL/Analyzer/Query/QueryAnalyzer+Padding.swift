@@ -22,6 +22,27 @@ extension QueryAnalyzer {
         if !lengths.isEmpty { require(.padded(lengths: lengths, isOnlyShown: isOnlyShown), at: position) }
     }
 
+    /// For what a pattern is matched against.
+    mutating func pad(
+        matched operand: ExpressionSyntax, _ value: Typed, by pattern: ExpressionSyntax, at position: Int
+    ) {
+        if let choices = unpaddedChoices[operand.position], value.isChoice { return pad(choices, at: operand.position) }
+        pad([value], at: position)
+        // The column of a subquery is compared, too, and so cannot have the blanks.
+        guard value.type == SQLType(PostgresOID.bpchar), value.reference != nil, value.origin == nil,
+            case .string(let text) = pattern.kind,
+            !text.hasSuffix("%") || text.dropLast().contains(where: { $0 == " " || $0 == "_" }),
+            unpaddedChoices.values.contains(where: Self.haveSeveralLengths)
+        else { return }
+        refuse(
+            "a pattern cannot match the blanks of a column that is chosen from char(n) values of different lengths",
+            hint: "Cast the column to text, which drops the blanks, or to char(n).")
+    }
+
+    private static func haveSeveralLengths(_ values: [Typed]) -> Bool {
+        Set(values.compactMap(\.type).filter { $0.oid == PostgresOID.bpchar && $0.modifier > 4 }).count > 1
+    }
+
     mutating func pad(argumentsOf name: String, _ arguments: [Typed], _ clauses: CallClauses?, at position: Int) {
         guard Self.writers.contains(name), clauses?.isDistinct != true else { return }
         // The engine knows the length of a table's column.

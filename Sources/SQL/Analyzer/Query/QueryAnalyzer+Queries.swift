@@ -50,7 +50,11 @@ extension QueryAnalyzer {
         }
         // The names are the first branch's, and no column is any relation's.
         guard case let first?? = rows.first else { return nil }
-        return merged(rows) { first[$0].name } ?? first.map { Typed(nil, $0.name) }
+        guard let columns = merged(rows, name: { first[$0].name }) else { return first.map { Typed(nil, $0.name) } }
+        for place in columns.indices where recursing == nil && columns[place].type == SQLType(PostgresOID.numeric) {
+            mixedScales += rows.compactMap { $0?[place].reference ?? $0?[place].computed }
+        }
+        return columns
     }
 
     /// The columns of rows that stand below each other.

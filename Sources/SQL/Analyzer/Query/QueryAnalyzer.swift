@@ -21,6 +21,8 @@ package struct QueryAnalyzer {
     private var work = 0
     /// By position, the values of each CASE, `coalesce` and the like that is a char(n) of no one length.
     var unpaddedChoices: [Int: [Typed]] = [:]
+    /// The positions of numbers that a set operation puts below others of perhaps another scale.
+    var mixedScales: [Int] = []
     /// Why a value cannot be converted to text under the session's styles.
     var styleRefusal: LeibrixError?
     /// The views and functions whose texts have been searched for such conversions.

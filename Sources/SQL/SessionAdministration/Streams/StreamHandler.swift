@@ -205,6 +205,7 @@ package struct StreamHandler: StatementWork {
                 .streamNotSupported, "a view that a stream keeps takes no list of columns", hint: "Name them in its query, with AS.", position: name.position)
         }
         var object = newObject(create.isView ? .view : .stream, name, parsed)
+        try refuseUser(in: create.query, of: parsed, isView: create.isView)
         let query = try streamText(typingLiterals(of: parsed, in: create.query), [.source(create.query)])
         take(query, into: &object)
         try take(create.emission, into: &object)
@@ -294,7 +295,9 @@ package struct StreamHandler: StatementWork {
     }
 
     func field(_ column: CreateSource.Column, _ parsed: ParsedQuery) throws(LeibrixError) -> DataType.Field {
-        guard let type = try ColumnType(column.type), !type.isSerial, type.modifier == nil || type.modifier == .anyLength || type.type.isEarlierNumeric else {
+        guard let type = try ColumnType(column.type), !type.isSerial,
+            type.modifier?.isImplied ?? true || type.modifier == .anyLength || type.type.isEarlierNumeric
+        else {
             throw LeibrixError(
                 .streamNotSupported, "a source's column cannot be of type \(parsed.text.string(column.type.range))",
                 hint: "BOOLEAN, integers, REAL, DOUBLE, DECIMAL, VARCHAR, DATE, TIME, TIMESTAMP and TIMESTAMPTZ can, without a length.",
@@ -384,6 +387,7 @@ package struct StreamHandler: StatementWork {
     ) {
         var object = newObject(.sink, name, parsed)
         let condition: [TextPart] = create.condition.map { [.text(" WHERE "), .source($0)] } ?? []
+        if let range = create.condition { try refuseUser(in: range, of: parsed, isView: false) }
         var query: StreamText?
         switch create.input {
         case .relation(let input):
@@ -399,6 +403,7 @@ package struct StreamHandler: StatementWork {
                 query = try streamText(parsed, [.text("SELECT * FROM \(sqlIdentifier(last.name))")] + condition)
             }
         case .query(let range, let emission):
+            try refuseUser(in: range, of: parsed, isView: false)
             let parts = condition.isEmpty ? [.source(range)] : [.text("SELECT * FROM ("), .source(range), .text(")")] + condition
             query = try streamText(typingLiterals(of: parsed, in: range), parts)
             try take(emission, into: &object)

@@ -70,7 +70,7 @@ extension ColumnType {
         if let type = serials[name.name] { return ColumnType(type: type, modifier: nil, isSerial: true) }
         if let type = plain[name.name] ?? DataType.rangeElements[name.name].map({ _ in .alias(name.name, .varchar) }) {
             guard name.modifiers.isEmpty else { throw noModifier(name) }
-            return ColumnType(type: type, modifier: nil)
+            return ColumnType(type: type, modifier: TypeModifier.implied[name.name])
         }
         switch name.name {
         case "numeric", "decimal", "dec": return try numeric(name)
@@ -133,6 +133,14 @@ extension ColumnType {
         LeibrixError(
             .syntax, "type modifier is not allowed for type \"\(name.name)\"", hint: "Leave the brackets out.", position: name.position)
     }
+}
+
+extension TypeModifier {
+    /// Of the types that are held as wider ones: the bytes of a `name`, and the bits of an `oid`.
+    fileprivate static let implied: [String: TypeModifier] = ["name": .precision(63), "oid": .precision(32)]
+
+    /// Whether it comes from a type's name, and was not written.
+    package var isImplied: Bool { Self.implied.values.contains(self) }
 }
 
 extension TableColumn {

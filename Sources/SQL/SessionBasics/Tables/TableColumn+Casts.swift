@@ -38,6 +38,8 @@ extension TableColumn {
         case (.precision(let digits)?, .timestamp), (.precision(let digits)?, .timestampTZ),
             (.precision(let digits)?, .time), (.precision(let digits)?, .timeTZ):
             ("lbx_rounded(", ", \(digits))")
+        case (.precision?, .varchar): ("lbx_name(", ")")
+        case (.precision?, .bigInt): ("lbx_oid_number(", ")")
         case (.fields(let fields)?, .interval): ("lbx_fitted_interval(", ", \(fields.modifier))")
         case (.digits(let precision, let scale)?, _): ("lbx_digits(", ", \(precision), \(scale))")
         default: nil

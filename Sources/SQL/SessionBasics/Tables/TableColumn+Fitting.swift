@@ -23,6 +23,12 @@ extension TableColumn {
             guard text.utf8.count != length else { return value }
             throw LeibrixError(.invalidValue, "bit string length \(text.utf8.count) does not match type bit(\(length))", hint: "Give all its bits.", sqlState: "22026")
         case (.fixedLength(let length), .string(let text)): return .string(try shortened(text, to: length))
+        case (.precision(let bytes), .string(let text)) where type.base == .varchar || type == .list(.varchar):
+            var scalars: Substring.UnicodeScalarView = text.unicodeScalars.prefix(bytes)
+            while Substring(scalars).utf8.count > bytes { scalars = scalars.dropLast() }
+            return .string(String(scalars))
+        case (.precision, .integer(let number)) where UInt32(exactly: number) == nil:
+            throw LeibrixError(.outOfRange, "OID out of range", hint: "An oid is between 0 and 4294967295.")
         case (.precision(let digits), .timestamp(let micros)): return .timestamp(Self.rounded(micros, digits))
         case (.precision(let digits), .timestampTZ(let micros)): return .timestampTZ(Self.rounded(micros, digits))
         case (.precision(let digits), .time(let micros)): return .time(Self.rounded(micros, digits))

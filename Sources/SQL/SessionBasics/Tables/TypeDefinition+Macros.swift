@@ -33,10 +33,12 @@ extension TypeDefinition {
 
     /// Makes or drops the macro that the dialect puts around every cast to an array of this type.
     private func arrayCastMacro(_ macro: String) -> String {
-        guard let checkingMacro else { return "DROP MACRO " + macro }
-        let elements = if case .list = storedType { "items" } else { "pg_catalog.lbx_flat(items)" }
+        let items: String = domain?.length.map { "pg_catalog.lbx_cut_elements(items, \($0))" } ?? "items"
+        let definition: String = "CREATE OR REPLACE MACRO \(macro)(items) AS "
+        guard let checkingMacro else { return domain?.length == nil ? "DROP MACRO " + macro : definition + items }
+        let elements = if case .list = storedType { items } else { "pg_catalog.lbx_flat(\(items))" }
         let checked: String = "list_transform(\(elements), lambda item: \(checkingMacro)(item))"
-        return "CREATE OR REPLACE MACRO \(macro)(items) AS CASE WHEN len(\(checked)) >= 0 THEN items END"
+        return definition + "CASE WHEN len(\(checked)) >= 0 THEN \(items) END"
     }
 
     /// Makes or drops that macro, which the dialect puts around every cast to a type of this name.
@@ -58,6 +60,15 @@ extension TypeDefinition {
 }
 
 extension TypeDefinition.Domain {
+    /// Of a text, or of the texts in an array.
+    fileprivate var length: Int? {
+        guard type == .varchar || type == .list(.varchar), modifier != .anyLength else { return nil }
+        return switch modifier {
+        case .length(let length)?, .fixedLength(let length)?: length
+        default: nil
+        }
+    }
+
     /// What a cast makes of a value for the length or precision that the engine's type lacks.
     fileprivate var fitting: String? {
         switch (modifier, type) {
@@ -65,6 +76,7 @@ extension TypeDefinition.Domain {
         case (.precision(let digits)?, .timestamp), (.precision(let digits)?, .timestampTZ),
             (.precision(let digits)?, .time):
             "lbx_rounded(\"value\", \(digits))"
+        case (_, .list): length.map { "pg_catalog.lbx_cut_elements(\"value\", \($0))" }
         default: nil
         }
     }

@@ -62,27 +62,53 @@ package struct TableRules: StatementWork {
 
     /// The engine's structure has neither the lengths nor the domains of a composite type's fields.
     private func fieldChecks(of column: TableColumn) -> [CheckConstraint] {
-        let catalog = context.tableCatalog
-        guard case .structure = column.type, let type = column.userType.flatMap(catalog.type) else { return [] }
-        let row: String = sqlIdentifier(column.name)
-        var conditions: [String] = []
-        for field in type.fields {
-            let value: String = "(\(row)).\(sqlIdentifier(field.name))"
-            if field.type == .varchar, field.modifier != .anyLength, case .length(let length)? = field.modifier {
-                let message = "\(ErrorCode.constraint.rawValue)/22001: value too long for type \(field.declaredType)"
-                conditions.append(
-                    "CASE WHEN length(rtrim(\(value), ' ')) > \(length) THEN error('\(message)') ELSE true END")
-            }
-            if let macro = field.userType.flatMap(catalog.type).map(catalog.withInherited)?.checkingMacro {
-                conditions.append("CASE WHEN num_nulls(\(row)) = 0 THEN num_nulls(\(macro)(\(value))) END >= 0")
-            }
+        guard let type = composite(of: column) else { return [] }
+        return conditions(of: sqlIdentifier(column.name), column.type, column, depth: 0).map {
+            CheckConstraint(id: type.id, name: type.name, sql: $0)
         }
-        return conditions.map { CheckConstraint(id: type.id, name: type.name, sql: $0) }
+    }
+
+    /// Of the column, or of its elements. Those are known by their fields alone, which must be one type's.
+    private func composite(of column: TableColumn) -> TypeDefinition? {
+        var element: DataType = column.type
+        while case .list(let inner) = element { element = inner }
+        guard case .structure = element else { return nil }
+        let catalog = context.tableCatalog
+        if let own = column.userType.flatMap(catalog.type), own.domain == nil { return own }
+        let alike: [TypeDefinition] = catalog.types.filter { $0.domain == nil && $0.storedType == element }
+        return alike.count == 1 ? alike[0] : nil
+    }
+
+    /// For a value of the column, or an element of it. Each condition raises its own error.
+    private func conditions(of value: String, _ type: DataType, _ column: TableColumn, depth: Int) -> [String] {
+        switch type {
+        case .list(let element):
+            let item: String = "lbx_element\(depth)"
+            return conditions(of: item, element, column, depth: depth + 1).map {
+                "len(list_transform(\(value), lambda \(item): \($0))) >= 0"
+            }
+        case .structure:
+            return (composite(of: column)?.fields ?? []).flatMap { field -> [String] in
+                let part: String = "struct_extract(\(value), \(sqlString(field.name)))"
+                let domain = field.namedType.flatMap(context.tableCatalog.type).map(context.tableCatalog.withInherited)
+                let own: [String] = conditions(of: part, field.type, field, depth: depth)
+                guard let macro = field.elementType == nil ? domain?.checkingMacro : domain?.elementsMacro else {
+                    return own
+                }
+                return own + ["CASE WHEN num_nulls(\(value)) = 0 THEN num_nulls(\(macro)(\(part))) END >= 0"]
+            }
+        default:
+            guard type == .varchar, column.modifier != .anyLength, case .length(let length)? = column.modifier else {
+                return []
+            }
+            let message = "\(ErrorCode.constraint.rawValue)/22001: value too long for type character varying(\(length))"
+            return ["CASE WHEN length(rtrim(\(value), ' ')) > \(length) THEN error('\(message)') ELSE true END"]
+        }
     }
 
     /// A table with what the domains of its columns ask of rows, for whoever writes some.
     package func withDomains(_ table: TableDefinition) -> TableDefinition {
-        guard table.columns.contains(where: { $0.namedType != nil }) else { return table }
+        guard table.columns.contains(where: { $0.namedType != nil || composite(of: $0) != nil }) else { return table }
         let catalog = context.tableCatalog
         var table = table
         table.checks += table.columns.flatMap { fieldChecks(of: $0) }

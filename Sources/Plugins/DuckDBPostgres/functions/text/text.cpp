@@ -227,6 +227,16 @@ static int32_t FirstOccurrence(const Row &row) {
 	return found == string::npos ? 0 : static_cast<int32_t>(CountCharacters(row.Text(0).substr(0, found))) + 1;
 }
 
+// A name has at most 63 bytes, and ends with a whole character.
+static string CutToName(const Row &row) {
+	const auto text = row.Text(0);
+	size_t size = std::min<size_t>(text.size(), 63);
+	while (size > 0 && size < text.size() && (text[size] & 0xC0) == 0x80) {
+		size--;
+	}
+	return string(text.substr(0, size));
+}
+
 static string Padded(const Row &row, bool is_left) {
 	auto text = row.Text(0);
 	int64_t length = std::max<int64_t>(row.Get<int64_t>(1), 0);
@@ -413,6 +423,7 @@ static void AddVoids(Functions &functions) {
 }
 
 static void AddPadding(Functions &functions) {
+	functions.Add(Each("lbx_name", {TEXT}, TEXT, CutToName));
 	// The analyzer restores the blanks of a char(n) with it.
 	functions.Add(Each("lbx_padded", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, false); }));
 	functions.Add(Each("lpad", {TEXT, INT8}, TEXT, [](const Row &row) { return Padded(row, true); }));

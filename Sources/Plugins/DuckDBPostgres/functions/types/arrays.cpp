@@ -330,6 +330,23 @@ static void AddQuantifiers(Functions &functions) {
 	}
 }
 
+// Of the first array at each depth; all others there must have the same.
+static bool HasLengths(const Values &values, idx_t row, idx_t depth, vector<idx_t> &lengths) {
+	const auto place = values.unified.sel->get_index(row);
+	if (values.logical_type.id() != LogicalTypeId::LIST || !values.unified.validity.RowIsValid(place)) {
+		return true;
+	}
+	const auto entry = UnifiedVectorFormat::GetData<list_entry_t>(values.unified)[place];
+	if (lengths.size() == depth) {
+		lengths.push_back(entry.length);
+	}
+	bool are_equal = lengths[depth] == entry.length;
+	for (idx_t i = 0; are_equal && i < entry.length; i++) {
+		are_equal = HasLengths(values.children[0], entry.offset + i, depth + 1, lengths);
+	}
+	return are_equal;
+}
+
 static void RequireArrays(DataChunk &input, ExpressionState &, Vector &result) {
 	Values values;
 	Vector::RecursiveToUnifiedFormat(input.data[0], input.size(), values);
@@ -338,11 +355,16 @@ static void RequireArrays(DataChunk &input, ExpressionState &, Vector &result) {
 			Fail(failures::INVALID_VALUE, "22004",
 			     "cannot accumulate null arrays\nAdd FILTER (WHERE … IS NOT NULL), or use json_agg.");
 		}
+		if (vector<idx_t> lengths; !HasLengths(values, row, 0, lengths)) {
+			Fail(failures::INVALID_VALUE, "2202E",
+			     "cannot accumulate arrays of different dimensionality\nUse json_agg, or unnest the arrays first.");
+		}
 	}
 	result.Reference(input.data[0]);
 }
 
-// The result of array_agg. An array of arrays has no text or binary form in which one of them is NULL.
+// The result of array_agg. An array of arrays has no text or binary form in which one of them is NULL,
+// or longer than another.
 static Bound BindAccumulated(FunctionBindExpressionInput &input) {
 	auto &type = input.children[0]->return_type;
 	bool has_arrays = type.id() == LogicalTypeId::LIST && ListType::GetChildType(type).id() == LogicalTypeId::LIST;
@@ -350,8 +372,40 @@ static Bound BindAccumulated(FunctionBindExpressionInput &input) {
 	                  : std::move(input.children[0]);
 }
 
+// What a cast to varchar(n)[] makes of an array of texts. The length is a constant.
+static void CutElements(DataChunk &input, ExpressionState &, Vector &result) {
+	const auto length = input.data[1].GetValue(0).GetValue<int32_t>();
+	VectorOperations::Copy(input.data[0], result, input.size(), 0, 0);
+	Vector *elements = &result;
+	idx_t count = 0;
+	while (elements->GetType().id() == LogicalTypeId::LIST) {
+		count = ListVector::GetListSize(*elements);
+		elements = &ListVector::GetEntry(*elements);
+	}
+	auto texts = FlatVector::GetData<string_t>(*elements);
+	for (idx_t i = 0; i < count; i++) {
+		if (!FlatVector::IsNull(*elements, i) && texts[i].GetSize() > idx_t(length)) {
+			const std::string_view text(texts[i].GetData(), texts[i].GetSize());
+			texts[i] = string_t(text.data(), uint32_t(ByteOf(text, length)));
+		}
+	}
+	if (input.AllConstant()) {
+		result.SetVectorType(VectorType::CONSTANT_VECTOR);
+	}
+}
+
+static void AddCuts(Functions &functions) {
+	static constexpr idx_t DIMENSIONS_MAX = 6;
+	LogicalType type = TEXT;
+	for (idx_t i = 0; i < DIMENSIONS_MAX; i++) {
+		type = LogicalType::LIST(type);
+		functions.Add(ScalarFunction("lbx_cut_elements", {type, INT4}, type, CutElements));
+	}
+}
+
 void AddArrays(ClientContext &context, Functions &functions) {
 	AddQuantifiers(functions);
+	AddCuts(functions);
 	functions.Add(Planned("lbx_accumulated", 1, BindAccumulated));
 	auto checked = PortableMarker("lbx_whole_arrays");
 	checked.SetFunctionCallback(RequireArrays);

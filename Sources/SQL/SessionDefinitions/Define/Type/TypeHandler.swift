@@ -37,7 +37,7 @@ struct TypeHandler: StatementWork {
         var builder = try await CreateTableHandler(context).builder(
             of: TableDefinition(id: TableID(0), schema: schema, name: name, columns: [], owner: context.user.name), fields, parsed)
         for field in fields { try builder.add(field) }
-        for field in builder.table.columns {
+        for field in builder.table.columns where field.modifier?.isImplied != true {
             if case .length = field.modifier ?? .anyLength { continue }
             throw LeibrixError(
                 .notSupported,
