@@ -145,14 +145,16 @@ with running:
         for value in "ARRAY['abcdé', NULL, 'äöüß']", "'{abcdef,x}'", "ARRAY[['abcd'], ['e']]", "NULL", "'{}'":
             same(f"SELECT {value}::varchar(3)[]::text")
         same("SELECT ARRAY['abcd']::char(3)[]::text, ARRAY['abcd']::brief[]::text")
-        same("SELECT %s::varchar(3)[], ARRAY[%s]::varchar(3)[], %s::varchar(3)[] @> '{abc}'", [["abcd"], "abcd", ["abcd"]])
+        same("SELECT %s::varchar(3)[], ARRAY[%s]::varchar(3)[], %s::varchar(3)[] @> '{abc}'",
+             [["abcd"], "abcd", ["abcd"]])
         same("SELECT ROW(ROW('abcd', 1), NULL)::tagged::text, ARRAY[ROW('abcd', 1)]::tag[]::text")
         same("SELECT B'101'::bit::text, X'7F'::bit::text, B'1'::bit::text, B'101'::\"bit\"::text")
         same("SELECT repeat('é', 40)::name, %s::name, 'x'::name", ["y" * 70])
         for side in links:
             side.execute("INSERT INTO limited (n, o) VALUES (repeat('é', 40), 4294967295)")
             side.execute("INSERT INTO limited (n, words) VALUES (%s, %s::varchar(3)[])", ["x" * 70, ["abcd"]])
-            side.execute("INSERT INTO limited (tags, nested) VALUES (ARRAY['(abc,1)'::tag, NULL], '(\"(abc,1)\",{abc})')")
+            side.execute("INSERT INTO limited (tags, nested)"
+                         " VALUES (ARRAY['(abc,1)'::tag, NULL], '(\"(abc,1)\",{abc})')")
             with side.cursor().copy("COPY limited (n) FROM STDIN") as copy:
                 copy.write_row(["z" * 70])
         same("SELECT n, o::bigint, words, tags::text, nested::text FROM limited ORDER BY n")
@@ -215,7 +217,8 @@ with running:
     def streams():
         """a view over a source has the digits of a quotient and the order of each type, and no user"""
         source.execute("CREATE EXTENSION IF NOT EXISTS citext")
-        both("CREATE TABLE sample (t text, x numeric(10, 2), n int); INSERT INTO sample VALUES ('NaN', 1.01, 2000000001)")
+        both("CREATE TABLE sample (t text, x numeric(10, 2), n int)")
+        both("INSERT INTO sample VALUES ('NaN', 1.01, 2000000001)")
         server.execute("CREATE SOURCE samples (t text, x numeric(10, 2), n int)")
         items = ["x / n", "t::tsvector > 'b'::tsvector", "x / 3 * 3 = x", "(t || 'A')::citext = 'nana'::citext",
                  "('10.0.0.' || length(t))::inet > '9.0.0.0'::inet", "int4range(n, NULL) > '[9,10)'::int4range"]

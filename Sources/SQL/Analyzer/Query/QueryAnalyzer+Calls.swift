@@ -24,8 +24,12 @@ extension QueryAnalyzer {
             convertToText(operands)
         }
         let found = overload(name, operands)
-        if name == "@@", operands.allSatisfy({ $0.parameter != nil && $0.type?.oid ?? PostgresOID.unknown == PostgresOID.unknown }) {
-            refuse("@@ of two parameters without types is not supported", hint: "Cast them, as in $1::tsvector @@ $2::tsquery.")
+        if name == "@@",
+            operands.allSatisfy({ $0.parameter != nil && $0.type?.oid ?? PostgresOID.unknown == PostgresOID.unknown })
+        {
+            refuse(
+                "@@ of two parameters without types is not supported",
+                hint: "Cast them, as in $1::tsvector @@ $2::tsquery.")
         }
         // The engine would take a parameter there for a tsquery.
         if name == "@@", operands[0].type?.oid == PostgresOID.jsonb, let position = operands.last?.parameter {

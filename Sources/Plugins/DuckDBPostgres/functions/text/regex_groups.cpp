@@ -40,7 +40,8 @@ private:
 		at = end;
 	}
 
-	// Up to the closing parenthesis. Their preference: the longest for several, and otherwise the first that a part has.
+	// Up to the closing parenthesis. Their preference: the longest for several, and otherwise the first that a part
+	// has.
 	Preference Branches(idx_t depth) {
 		std::bitset<256> initials;
 		bool are_distinct = NoteInitial(initials), has_several = false;
@@ -62,7 +63,9 @@ private:
 		return has_several ? Preference::LONGEST : whole;
 	}
 
-	static Preference Either(Preference first, Preference second) { return first == Preference::FIRST ? second : first; }
+	static Preference Either(Preference first, Preference second) {
+		return first == Preference::FIRST ? second : first;
+	}
 
 	// Whether a branch must begin with an ASCII character that no earlier one begins with.
 	bool NoteInitial(std::bitset<256> &initials) const {
@@ -209,7 +212,8 @@ struct GroupDivider::Search {
 			return false;
 		}
 		if (callout.kind == Callout::ROUND) {
-			return !divider.pieces[callout.piece].is_unbounded || rounds.insert(uint64_t(here) << 16 | callout.piece).second;
+			return !divider.pieces[callout.piece].is_unbounded ||
+			       rounds.insert(uint64_t(here) << 16 | callout.piece).second;
 		}
 		const idx_t boundary = 2 * callout.piece + (callout.kind == Callout::END);
 		if (moved == NO_BOUNDARY || boundary > moved || !divider.pieces[callout.piece].is_placed) {
@@ -239,8 +243,9 @@ bool GroupDivider::Divide(std::string_view text, Match &match, pcre2_match_conte
 		CheckRunningCall();
 		search.rounds.clear();
 		pcre2_set_callout_8(context, Search::Call, &search);
-		const int count = pcre2_match_8(code.get(), reinterpret_cast<PCRE2_SPTR8>(text.empty() ? "" : text.data()),
-		                                text.size(), match[0].begin, PCRE2_NO_UTF_CHECK | PCRE2_ANCHORED, data.get(), context);
+		const int count =
+			pcre2_match_8(code.get(), reinterpret_cast<PCRE2_SPTR8>(text.empty() ? "" : text.data()), text.size(),
+		                  match[0].begin, PCRE2_NO_UTF_CHECK | PCRE2_ANCHORED, data.get(), context);
 		pcre2_set_callout_8(context, nullptr, nullptr);
 		is_within_limits = count > 0 || count == PCRE2_ERROR_NOMATCH;
 		if (count > 0) {

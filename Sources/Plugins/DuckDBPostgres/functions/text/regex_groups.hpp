@@ -16,7 +16,8 @@ namespace lbx {
 
 class GroupDivider {
 public:
-	// For a pattern in the engines' syntax, without back references. Null where the order of alternatives cannot matter.
+	// For a pattern in the engines' syntax, without back references. Null where the order of alternatives cannot
+	// matter.
 	static std::shared_ptr<const GroupDivider> Of(const string &written);
 
 	// Gives a match PostgreSQL's groups. False if that takes more than the context's limits allow.
