@@ -33,7 +33,7 @@ JOBS = """SELECT id::int AS id, (CASE WHEN id = 0 THEN 1001 WHEN id % 5 = 0 THEN
     'plate ' || id % 9973 AS plate, (id % 977 / 4)::decimal(10, 2) AS price,
     timestamp '2025-03-01' + to_minutes(3 * id) AS opened FROM range(60000) r(id)"""
 MECHANICS = "SELECT i::int AS id, 'level ' || i % 7 AS level FROM range(3000) r(i)"
-VIEW = "CREATE OR REPLACE VIEW {0}.listed AS SELECT * FROM {0}.jobs WHERE opened < now() AND id <> {1}"
+VIEW = "CREATE OR REPLACE VIEW {0}.listed AS SELECT * FROM {0}.jobs WHERE opened < now() AND id % 89 <> {1} % 89"
 SOURCES = ["jobs j", "listed j", "jobs j JOIN mechanics m ON m.id = j.mechanic"]
 SELECTS = [
     "SELECT count(*), sum(price) FROM {}",
@@ -127,15 +127,18 @@ def judge(shape: str, runs: list[Values], as_literals: bool, in_block: bool = Fa
     return planned
 
 
+CHANGE_KINDS = 6
+
+
 def changes() -> Iterator[str]:
     """Each takes effect between two runs of a shape."""
     for number in itertools.count(1):
-        row = f"SELECT * REPLACE ({number + 10**6} AS id, {number + 5000} AS mechanic) FROM ({JOBS}) WHERE id = 1"
+        row = f"SELECT * REPLACE (id + {number * 10**5} AS id) FROM ({JOBS}) WHERE id % 97 = {number % 97}"
         visits.write(f"{options.folder}/lake/jobs/1.parquet", row)
         yield "REFRESH DATASET public.jobs"
         yield f"UPDATE live.jobs SET price = price + 1, mechanic = {number + 4000} WHERE id % 997 = {number % 997}"
         yield VIEW.format("public", 5 * number) + ";" + VIEW.format("live", 5 * number)
-        yield f"DELETE FROM live.mechanics WHERE id = {200 + number}"
+        yield f"DELETE FROM live.mechanics WHERE id % 500 = {number}"
         for grant in "REVOKE SELECT ON {} FROM ann", "GRANT SELECT ON {} TO ann":
             yield ";".join(grant.format(f"{schema}.mechanics") for schema in ("public", "live"))
 
@@ -170,15 +173,36 @@ with Server(options.program, f"{options.folder}/server") as server:
     for _, reference in pairs.values():
         reference.execute("SET reference_mode = on")
 
+    pending = changes()
+
     def set_both(setting: str) -> None:
         for one in session, reference:
             one.execute(f"SET {setting}")
 
     @checked
+    def guards() -> None:
+        """a plan that is in use meets each kind of change, and each edge value"""
+        global session, reference
+        session, reference = pairs["ann"]
+        set_both("app.garage = '1'")
+        rows = "listed j LEFT JOIN mechanics m ON m.id = j.mechanic"
+        shape = f"SELECT count(*), count(m.id), sum(price) FROM {rows} WHERE price < %(price)s AND {CONDITIONS[10]}"
+        session.prepare_threshold, threshold = 0, session.prepare_threshold
+        for schema in "public", "live":
+            set_both(f"search_path = {schema}")
+            for _ in range(CHANGE_KINDS):
+                judge(shape, [ordinary_values() for _ in range(5)], False)
+                admin.execute(next(pending))
+                judge(shape, [ordinary_values() | {"price": Decimal(999), "state": None}, ordinary_values()], False)
+            for name in "price", "state":
+                judge(shape, [ordinary_values() | {name: edge} for edge in EDGES[name]], False)
+        session.prepare_threshold = threshold
+
+    @checked
     def shapes() -> None:
         """every answer and error is that of a fresh plan, and few runs after a shape's tenth reach the optimizer"""
         global session, reference
-        planned, pending = 0, changes()
+        planned = 0
         for _ in range(options.shapes):
             conditions = " AND ".join(draw.sample(CONDITIONS, draw.randint(1, 3)))
             shape = draw.choice(SELECTS).format(f"{draw.choice(SOURCES)} WHERE {conditions}")
