@@ -116,9 +116,11 @@ def optimizer_runs() -> int:
 def judge(shape: str, runs: list[Values], as_literals: bool, in_block: bool = False) -> int:
     """Returns how often the optimizer has run."""
     before = optimizer_runs()
-    if in_block:
-        session.execute("BEGIN ISOLATION LEVEL REPEATABLE READ")
-    found = [outcome(session, shape, values, as_literals) for values in runs]
+    found = []
+    for values in runs:
+        if in_block and session.info.transaction_status != psycopg.pq.TransactionStatus.INTRANS:
+            session.execute("ROLLBACK; BEGIN ISOLATION LEVEL REPEATABLE READ")
+        found.append(outcome(session, shape, values, as_literals))
     if in_block:
         session.execute("COMMIT")
     planned = optimizer_runs() - before
