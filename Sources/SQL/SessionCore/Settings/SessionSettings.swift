@@ -13,13 +13,13 @@ package struct SessionSettings: Sendable {
     private let defaults: SettingsDefaults
     /// From the startup message: what RESET goes back to.
     private var started: [String: String] = [:] { didSet { valuesChanged() } }
-    package private(set) var layers = Layers() { didSet { valuesChanged() } }
+    package private(set) var layers = SettingLayers() { didSet { valuesChanged() } }
     /// What SET ROLE has named.
     private(set) var role: String?
     private(set) var derived: DerivedSettings?
     private var knownDigest: String?
     /// The layers when the transaction began.
-    private var atBegin: Layers?
+    private var atBegin: SettingLayers?
     /// Names of reported settings whose value may have changed.
     private var touched: Set<String> = []
     private let claims: ClaimsGuard
@@ -27,11 +27,6 @@ package struct SessionSettings: Sendable {
     var usage: SessionUsage?
     /// Throws for a role that the session's user may not take.
     private let checkRole: @Sendable (String) throws(LeibrixError) -> Void
-
-    package struct Layers: Sendable, Equatable {
-        var session: [String: String] = [:]
-        var local: [String: String] = [:]
-    }
 
     init(
         _ defaults: SettingsDefaults, fixed: [String: String], claims: ClaimsGuard,
@@ -220,13 +215,13 @@ package struct SessionSettings: Sendable {
     mutating func resetAll() {
         touched.formUnion(layers.session.keys)
         touched.formUnion(layers.local.keys)
-        layers = Layers(
+        layers = SettingLayers(
             session: layers.session.filter { $0.key == "role" },
             local: layers.local.filter { $0.key == "role" || Self.ofTransaction.contains($0.key) })
     }
 
     /// Puts back an older state of the layers: ROLLBACK, ROLLBACK TO.
-    mutating func restore(_ older: Layers) {
+    mutating func restore(_ older: SettingLayers) {
         touched.formUnion(layers.session.keys)
         touched.formUnion(layers.local.keys)
         layers = older
@@ -235,7 +230,7 @@ package struct SessionSettings: Sendable {
     }
 
     /// Puts back what some of them were: a function with SET has ended.
-    package mutating func restore(_ names: some Sequence<String>, of older: Layers) {
+    package mutating func restore(_ names: some Sequence<String>, of older: SettingLayers) {
         for name in names {
             layers.local[name] = older.local[name]
             touched.insert(name)
