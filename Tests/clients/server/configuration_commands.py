@@ -390,6 +390,17 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
 
     @checked
     def _():
+        """a view moves to another dataset while their catalog is created again and the first one is dropped"""
+        sql = """CREATE CATALOG pond WITH (type = '{}', uri = '${{LAKE}}');
+            CREATE DATASET {name} FROM pond.orders; CREATE VIEW moved AS SELECT id FROM {name}""".format
+        cli.replace(FILES | {"default/pond.sql": sql("files", name="earlier")})
+        files = FILES | {"default/pond.sql": sql("parquet", name="later")}
+        cli.replace(files)
+        cli.run("plan", files, "--prune")
+        cli.replace(FILES)
+
+    @checked
+    def _():
         """a rollup is seen as soon as it is created"""
         rollup = "CREATE ROLLUP sums ON sales.orders AS SELECT region, sum(id) FROM sales.orders GROUP BY 1"
         cli.run("apply", FILES | {"default/rollup.sql": rollup})

@@ -29,12 +29,20 @@ struct ChangeGraph {
             }
         }
         var wanted = Dependencies(server.merging(target.objects) { $1 })
+        // Objects that must be gone before another is created again cannot wait until their readers are replaced.
+        var early: Set<DefinitionKey> = []
         while let key = open.popLast() {
             guard let cause = changes[key] else { continue }
-            for old in readers[key] ?? [] where changes[old.key]?.removes != true {
+            for old in readers[key] ?? [] {
+                if let change = changes[old.key], change.removes {
+                    let isEarly: Bool = change.new == nil && (cause.removes && cause.new != nil || early.contains(key))
+                    if isEarly, early.insert(old.key).inserted { open.append(old.key) }
+                    continue
+                }
                 guard let new = target.objects[old.key], cause.removes || old.parent != key else { continue }
-                if cause.new == nil, !wanted.of(old.key).contains(key) { continue }
-                guard cause.new != nil, target.created.contains(old.key) else {
+                let isLeft: Bool = cause.new == nil && !wanted.of(old.key).contains(key)
+                if isLeft, !early.contains(key) { continue }
+                guard cause.new != nil || isLeft, target.created.contains(old.key) else {
                     throw LeibrixError(
                         .configuration, "\(cause.title) has to be dropped, but \(old.title) depends on it",
                         hint: "The files must have both, or neither with --prune.")
