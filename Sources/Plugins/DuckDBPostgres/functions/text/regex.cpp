@@ -63,7 +63,7 @@ Pattern::Pattern(std::string_view pattern, const RegexFlags &flags) {
 	} else {
 		first.emplace(written);
 	}
-	if (written.find('|') != string::npos && written.find("\\g{") == string::npos) {
+	if (written.find("\\g{") == string::npos) {
 		divider = GroupDivider::Of(written);
 	}
 }

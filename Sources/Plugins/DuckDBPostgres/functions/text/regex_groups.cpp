@@ -19,11 +19,13 @@ public:
 	// The marked pattern, or nothing where it is not needed.
 	std::optional<string> Read() {
 		at = written.find(')') + 1;
-		marked = written.substr(0, at) + "(?:";
+		options = written.substr(0, at);
+		marked = options + "(?:";
 		Branches(0);
 		marked += ')';
 		Mark(Callout::LAST, 0);
-		return has_overlap && !divider.captures.empty() ? std::optional<string>(marked) : std::nullopt;
+		const bool may_differ = has_overlap || divider.is_round || !divider.repeats.empty();
+		return may_differ && !divider.captures.empty() ? std::optional<string>(marked) : std::nullopt;
 	}
 
 private:
@@ -37,6 +39,7 @@ private:
 	void CopyThrough(size_t last) {
 		const auto end = std::min(last, written.size() - 1) + 1;
 		marked.append(written, at, end - at);
+		plain.append(written, at, end - at);
 		at = end;
 	}
 
@@ -112,7 +115,9 @@ private:
 			return Preference::FIRST;
 		}
 		const idx_t place = divider.pieces.size(), captures = divider.captures.size();
+		const idx_t repeats = divider.repeats.size(), start = at, plain_start = plain.size();
 		divider.pieces.push_back({++groups});
+		plain += "(?:";
 		marked += '(';
 		Mark(Callout::START, place);
 		marked += is_capture ? "((?:" : "(?:(?:";
@@ -127,6 +132,8 @@ private:
 		auto &piece = divider.pieces[place];
 		piece.is_unbounded = written[at] == '*' || written[at] == '+';
 		const bool is_repeated = piece.is_unbounded || written[at] == '{';
+		const string group = written.substr(start, at - start), plain_group = plain.substr(plain_start);
+		const size_t quantifier = at;
 		piece.is_placed = divider.captures.size() > captures;
 		piece.before = before;
 		piece.own = Either(Quantifier(), inside);
@@ -134,8 +141,39 @@ private:
 		marked += ')';
 		for (idx_t inner = place + 1; is_repeated && inner < divider.pieces.size(); inner++) {
 			divider.pieces[inner].is_placed = false;
+			divider.pieces[inner].is_unbounded &= piece.is_unbounded;
+		}
+		if (at > quantifier && is_repeated) {
+			divider.repeats.resize(repeats);
+			if (piece.is_placed && inside != Preference::FIRST) {
+				AddRepeat({place, captures, divider.captures.size() - captures}, group, plain_group,
+				          written.substr(quantifier, at - quantifier));
+			}
 		}
 		return piece.own;
+	}
+
+	// `plain_group` is the group without captures.
+	void AddRepeat(Repeat repeat, const string &group, const string &plain_group, const string &quantifier) {
+		const auto number = [&](size_t from) { return std::atoi(quantifier.c_str() + from); };
+		const int least = quantifier[0] == '{' ? number(1) : quantifier[0] == '+';
+		repeat.is_optional = least == 0;
+		if (repeat.is_optional) {
+			// The engines' rounds are the longest too, if they are sequences of single characters.
+			if (group.find_first_of("(|", 1) == string::npos) {
+				return;
+			}
+			repeat.pattern = options + "(" + group + ")" + plain_group + "*";
+		} else {
+			const size_t comma = quantifier.find(',');
+			const bool is_fixed = quantifier[0] == '{' && comma == string::npos;
+			const int most = comma == string::npos ? 0 : number(comma + 1);
+			const string fewer = "{" + std::to_string(least - 1) +
+			                     (is_fixed ? "}" : most > 0 ? "," + std::to_string(most - 1) + "}" : ",}");
+			repeat.pattern = options + plain_group + (fewer == "{0,}" ? "*" : fewer) +
+			                 (quantifier.back() == '?' ? "?(" : "(") + group + ")";
+		}
+		divider.repeats.push_back(std::move(repeat));
 	}
 
 	// It, or a group inside one, is copied as it is.
@@ -144,6 +182,7 @@ private:
 			divider.captures.push_back(++groups);
 		}
 		CopyThrough(is_capture ? at : at + 2);
+		plain += is_capture ? "?:" : "";
 		lookarounds++;
 		Branches(depth);
 		lookarounds--;
@@ -153,18 +192,25 @@ private:
 
 	const string &written;
 	GroupDivider &divider;
+	string options;
 	string marked;
+	// What has been read, without captures.
+	string plain;
 	size_t at = 0;
 	uint32_t groups = 0;
 	idx_t lookarounds = 0;
 	bool has_overlap = false;
 };
 
-std::shared_ptr<const GroupDivider> GroupDivider::Of(const string &written) {
+std::shared_ptr<const GroupDivider> GroupDivider::Of(const string &written, bool is_round) {
 	auto divider = std::make_shared<GroupDivider>();
+	divider->is_round = is_round;
 	const auto marked = Reader(written, *divider).Read();
 	if (!marked) {
 		return nullptr;
+	}
+	for (auto &repeat : divider->repeats) {
+		repeat.divider = Of(repeat.pattern, true);
 	}
 	int error = 0;
 	size_t place = 0;
@@ -231,6 +277,25 @@ struct GroupDivider::Search {
 	}
 };
 
+bool GroupDivider::Repeat::DivideRounds(std::string_view text, Span span, Match &match,
+                                        pcre2_match_context_8 *context) const {
+	while (!is_optional || span.begin < span.end) {
+		Match round(divider->captures.size() + 1);
+		round[0] = span;
+		if (!divider->Divide(text, round, context)) {
+			return false;
+		}
+		if (round[1].end == span.end) {
+			std::copy_n(round.begin() + 2, count, match.begin() + 1 + first);
+		}
+		if (round[1].end == span.end || round[1].end <= span.begin) {
+			break;
+		}
+		span.begin = round[1].end;
+	}
+	return true;
+}
+
 bool GroupDivider::Divide(std::string_view text, Match &match, pcre2_match_context_8 *context) const {
 	if (!code) {
 		return false;
@@ -263,9 +328,16 @@ bool GroupDivider::Divide(std::string_view text, Match &match, pcre2_match_conte
 			has_moved = true;
 		}
 	}
-	for (idx_t i = 0; has_moved && i < captures.size(); i++) {
-		const size_t begin = search.places[2 * captures[i]], end = search.places[2 * captures[i] + 1];
-		match[i + 1] = begin == PCRE2_UNSET ? Span() : Span{static_cast<int64_t>(begin), static_cast<int64_t>(end)};
+	auto span_of = [&](uint32_t number) {
+		const size_t begin = search.places[2 * number], end = search.places[2 * number + 1];
+		return begin == PCRE2_UNSET ? Span() : Span{static_cast<int64_t>(begin), static_cast<int64_t>(end)};
+	};
+	for (idx_t i = 0; (has_moved || is_round) && i < captures.size(); i++) {
+		match[i + 1] = span_of(captures[i]);
+	}
+	for (auto &repeat : repeats) {
+		const Span span = span_of(pieces[repeat.piece].number);
+		is_within_limits = is_within_limits && (!span.Exists() || repeat.DivideRounds(text, span, match, context));
 	}
 	return is_within_limits;
 }
