@@ -182,7 +182,8 @@ with running:
             same(f"SELECT count(*) FROM (SELECT unnest(ARRAY[c]) x FROM mixed) q WHERE x LIKE '{pattern}'")
         chosen = "SELECT count(*) FROM (SELECT coalesce(c, d) x FROM mixed) q WHERE x"
         same(f"{chosen} LIKE 'ab%' AND x::text LIKE 'ab'")
-        equal(failure(server.execute, f"{chosen} LIKE 'ab'").sqlstate, "0A000")
+        for pattern in "'ab'", "lower('AB')":
+            equal(failure(server.execute, f"{chosen} LIKE {pattern}").sqlstate, "0A000")
         same("SELECT array_agg(ARRAY[a, b] ORDER BY a)::float8[] FROM mixed")
         ragged = "SELECT array_agg(x) FROM (VALUES (ARRAY[1]), (ARRAY[1, 2])) v(x)"
         equal([failure(side.execute, ragged).sqlstate for side in links], ["2202E"] * 2)
@@ -195,7 +196,8 @@ with running:
             ("https://a/b", "^(https?|ftp)://([^/]+)(.*)"), ("https://a", "^(http|https)(.*)$"), ("b", "(a|b)"),
             ("Mrs X", r"^(Mr|Mrs)\.?\s*(.*)$"), ("a,b", "^(.*?)(,|$)"), ("x12ab", r"(?<=x)(\d|\d\d)([]0-9[:alpha:]]*)"),
             ("abbaba", "((.*?|b?ba))(?:.|.*?)ba"), ("aaba", "(a(a*?|a*[ab]+))((aba)|a*?.)"),
-            ("1" * 200 + "@x", r"^((?:\w|\d)+)@(.*)"),
+            ("1" * 200 + "@x", r"^((?:\w|\d)+)@(.*)"), ("abc", r"(\w+)+"), ("ab", "((a)|b)*"), ("ab", "(a|ab|b)*"),
+            ("1.22.333", r"^(\d+)(\.\d+)+$"), ("aaa", "(a*)+"), ("aaaaa", "(a+){2,3}"), ("a,b," * 300, "(.,|;)*"),
         ):
             same("SELECT regexp_match(t, %(p)s), substring(t FROM %(p)s), regexp_replace(t, %(p)s, '\\1-\\2')"
                  " FROM unnest(ARRAY[%(t)s::text]) t", {"t": text, "p": pattern})
@@ -206,7 +208,8 @@ with running:
             if depth == 0 or chance.random() < 0.3:
                 return chance.choice(["a", "b", "ab", "ba", "a*", "b?", ".", "[ab]+"])
             branches = ["".join(part(depth - 1) for _ in range(chance.randint(1, 2))) for _ in range(2)]
-            return chance.choice(["(", "(", "(?:"]) + "|".join(branches) + ")"
+            closing = chance.choice([")"] * 5 + [")*", ")+", "){2}", "){1,2}"])
+            return chance.choice(["(", "(", "(?:"]) + "|".join(branches) + closing
 
         texts = ["".join(chance.choices("ab", k=chance.randint(1, 7))) for _ in range(12)]
         for _ in range(150):

@@ -30,13 +30,17 @@ extension QueryAnalyzer {
         pad([value], at: position)
         // The column of a subquery is compared, too, and so cannot have the blanks.
         guard value.type == SQLType(PostgresOID.bpchar), value.reference != nil, value.origin == nil,
-            case .string(let text) = pattern.kind,
-            !text.hasSuffix("%") || text.dropLast().contains(where: { $0 == " " || $0 == "_" }),
+            Self.maySeeBlanks(pattern),
             unpaddedChoices.values.contains(where: Self.haveSeveralLengths)
         else { return }
         refuse(
             "a pattern cannot match the blanks of a column that is chosen from char(n) values of different lengths",
             hint: "Cast the column to text, which drops the blanks, or to char(n).")
+    }
+
+    private static func maySeeBlanks(_ pattern: ExpressionSyntax) -> Bool {
+        guard case .string(let text) = pattern.kind else { return true }
+        return !text.hasSuffix("%") || text.dropLast().contains { $0 == " " || $0 == "_" }
     }
 
     private static func haveSeveralLengths(_ values: [Typed]) -> Bool {
