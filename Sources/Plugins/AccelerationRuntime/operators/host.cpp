@@ -215,9 +215,17 @@ private:
 		auto keys = Keys();
 		// A warm-up keeps to its own thread, whose priority is low.
 		auto host = Callbacks(IsRerun(context) ? 1 : uint32_t(workers), IsRerun(context));
-		lbx_kernel_request request{host,         plan.columns.data(),  scans.data(),        plan.filters.data(),
-		                           keys.data(),         plan.measures.data(), plan.columns.size(), scans.size(),
-		                           plan.filters.size(), keys.size(),          plan.measures.size()};
+		lbx_kernel_request request{host,
+		                           plan.columns.data(),
+		                           scans.data(),
+		                           plan.filters.data(),
+		                           keys.data(),
+		                           plan.measures.data(),
+		                           plan.columns.size(),
+		                           scans.size(),
+		                           plan.filters.size(),
+		                           keys.size(),
+		                           plan.measures.size()};
 		auto expressions = Expressions();
 		std::tie(request.expressions, request.expression_count) = std::tuple(expressions.data(), expressions.size());
 		request.measure_count = visit_selection ? 0 : request.measure_count;

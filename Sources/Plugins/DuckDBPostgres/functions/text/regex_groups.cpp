@@ -169,7 +169,9 @@ private:
 			const bool is_fixed = quantifier[0] == '{' && comma == string::npos;
 			const int most = comma == string::npos ? 0 : number(comma + 1);
 			const string fewer = "{" + std::to_string(least - 1) +
-			                     (is_fixed ? "}" : most > 0 ? "," + std::to_string(most - 1) + "}" : ",}");
+			                     (is_fixed   ? "}"
+			                      : most > 0 ? "," + std::to_string(most - 1) + "}"
+			                                 : ",}");
 			repeat.pattern = options + plain_group + (fewer == "{0,}" ? "*" : fewer) +
 			                 (quantifier.back() == '?' ? "?(" : "(") + group + ")";
 		}
