@@ -386,6 +386,7 @@ with Server(program, f"{folder}/server", "--threads", "2") as server:
             CREATE VIEW {}doubled AS SELECT twice(id) AS n FROM unready""".format
         cli.run("apply", FILES | {"default/unready.sql": sql("public.")})
         cli.run("plan", FILES | {"default/unready.sql": sql("")})
+        equal(failure(server.execute, "SELECT * FROM doubled").sqlstate, "55000")
         cli.replace(FILES)
 
     @checked

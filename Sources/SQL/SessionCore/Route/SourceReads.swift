@@ -17,6 +17,8 @@ struct SourceReads: Sendable {
     var reason: String?
     private let resolver: RelationResolver
     private let policies: [RowPolicy]
+    /// The database's functions, which the source's instance lacks or has with another meaning.
+    private let definedFunctions: Set<String>
     private var views: Set<TableID> = []
     private var unread: [String] = []
 
@@ -33,6 +35,7 @@ struct SourceReads: Sendable {
     /// nil for a text that the engine's parser does not take for one query.
     init?(_ text: String, _ resolver: RelationResolver, _ profile: ExecutionProfile, _ connection: Connection) {
         (self.resolver, policies, unread) = (resolver, profile.rowPolicies, [text])
+        definedFunctions = Set(resolver.catalog.functions.map { $0.name.lowercased() })
         while let next = unread.popLast() {
             guard let statements = connection.syntaxTree(of: next)?["statements"]?.array, statements.count == 1 else {
                 return nil
@@ -91,7 +94,7 @@ struct SourceReads: Sendable {
         case "FUNCTION":
             let name = node["function_name"]?.string?.lowercased() ?? ""
             if name == "lbx_called" { others.insert("the session") }
-            if Privileges.readersByText.contains(name) { others.insert(name) }
+            if Privileges.readersByText.contains(name) || definedFunctions.contains(name) { others.insert(name) }
             callsCatalog = callsCatalog || CatalogCalls.readsCatalog(name)
         case "SHOW_REF": others.insert("a description")
         default: break
