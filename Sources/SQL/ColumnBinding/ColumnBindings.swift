@@ -101,7 +101,7 @@ package struct ColumnBindings: Sendable, Hashable {
         for entry in entries {
             guard let now = lookup(entry.relation) else { continue }
             if pinning == .whereNeeded, Self.findsItsColumns(sql, entry, now) { continue }
-            let failure: LeibrixError? = Self.failure(of: owner, entry, now)
+            let failure: String? = Self.failure(of: owner, entry, now).map { Self.failing($0, for: entry.relation) }
             let list: [String] = entry.columns.map { column in
                 let name: String = now.current(column, boundTo: entry.relationID)?.name ?? column.name
                 let names: [String] = [name, column.name].map { sqlIdentifier(engineNames[$0] ?? $0) }
@@ -117,8 +117,7 @@ package struct ColumnBindings: Sendable, Hashable {
                 let columns: String = list.isEmpty ? "1 AS lbx_none" : list.joined(separator: ", ")
                 let placeholder: String = "(lbx_source_\(sources.count))"
                 sql = uses.replaced(by: placeholder)
-                sources.append(
-                    (placeholder, failure.map(Self.failing) ?? "(SELECT \(columns) FROM \(relation) AS lbx_bound)"))
+                sources.append((placeholder, failure ?? "(SELECT \(columns) FROM \(relation) AS lbx_bound)"))
             }
             sql = sources.reduce(sql) { $0.replacing($1.placeholder, with: $1.sql) }
         }
@@ -149,9 +148,11 @@ package struct ColumnBindings: Sendable, Hashable {
     }
 
     /// A table function's arguments are evaluated when it is bound, so no optimizer can remove the error.
-    package static func failing(_ error: LeibrixError) -> String {
+    /// The subquery's column is named after the relation that it replaces, for `restoring`.
+    package static func failing(_ error: LeibrixError, for relation: DatasetName? = nil) -> String {
+        let column: String = relation.map { " (\(sqlIdentifier($0.sql)))" } ?? ""
         let text: String = "\(error.code.rawValue): \(error.message)\n\(error.hint ?? "")"
-        return "(SELECT * FROM range(CAST(error(\(sqlString(text))) AS BIGINT)) AS \(invalidAlias))"
+        return "(SELECT * FROM range(CAST(error(\(sqlString(text))) AS BIGINT)) AS \(invalidAlias)\(column))"
     }
 
     private static let invalidAlias: String = "lbx_invalid"
@@ -169,12 +170,11 @@ package struct ColumnBindings: Sendable, Hashable {
     package static func restoring(_ relations: [DatasetName], in sql: String) -> String {
         guard let text = try? SQLText(sql) else { return sql }
         var edits = TextEdits(text)
-        // In `failing` the reason stands 7 tokens before the alias, and the first parenthesis 17.
+        // In `failing` the first parenthesis stands 17 tokens before the alias, and the last one 4 after it.
         for alias in text.tokens.indices.dropFirst(17) where text.isWord(text.tokens[alias], invalidAlias) {
-            guard let reason = text.stringValue(text.tokens[alias - 7]),
-                let relation = relations.first(where: { reason.contains("\" of \($0) has gone") })
-            else { continue }
-            edits.replace(text.tokens[alias - 17].start..<text.token(at: alias + 1).end, relation.sql)
+            let column: String? = text.name(text.token(at: alias + 2))
+            guard let relation = relations.first(where: { $0.sql == column }) else { continue }
+            edits.replace(text.tokens[alias - 17].start..<text.token(at: alias + 4).end, relation.sql)
         }
         return edits.sql
     }

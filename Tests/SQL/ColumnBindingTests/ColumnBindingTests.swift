@@ -75,6 +75,8 @@ private func applied(_ sql: String, from old: RelationColumns, to new: RelationC
         let text = applied(sql, from: old, to: relation(["firm"], ColumnLineage().following([("firm", nil)])))
         #expect(
             ColumnBindings.failure(writtenIn: text) == #"view "v" is invalid: its column "firm" of members has gone"#)
+        let restored = ColumnBindings.restoring([old.relation], in: text)
+        #expect(restored.hasPrefix("SELECT firm FROM \(old.relation.sql) "), "\(restored)")
         #expect(applied(sql, from: old, to: relation(["firm"], id: 2)) == sql)
     }
 
