@@ -83,6 +83,12 @@ struct SourceRoute: StatementWork {
     ) throws(LeibrixError) {
         guard var error = datasets.notReady(missing) else { return }
         error.position = position
+        // Waiting for the dataset would not help a user who may never call the function.
+        if !context.user.isAdministrator, let name = Privileges.readersByText.first(where: reads.others.contains) {
+            for record in context.rightsDirectory.all {
+                try context.privileges.requireWhole(record.spec, for: name + "()")
+            }
+        }
         // Only its source can describe a dataset before the commit, as its policies and views need.
         func isNew(_ name: String) -> Bool { context.work.creates(dataset: name) }
         guard datasets.hasFallback(missing) || isNew(missing) else { throw error }
