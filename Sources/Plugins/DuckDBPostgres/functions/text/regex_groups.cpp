@@ -17,14 +17,14 @@ public:
 	Reader(const string &written, GroupDivider &divider) : written(written), divider(divider) {}
 
 	// The marked pattern, or nothing where it is not needed.
-	std::optional<string> Read() {
+	std::optional<string> Read(bool is_round) {
 		at = written.find(')') + 1;
 		options = written.substr(0, at);
 		marked = options + "(?:";
 		Branches(0);
 		marked += ')';
 		Mark(Callout::LAST, 0);
-		const bool may_differ = has_overlap || divider.is_round || !divider.repeats.empty();
+		const bool may_differ = has_overlap || is_round || !divider.repeats.empty();
 		return may_differ && !divider.captures.empty() ? std::optional<string>(marked) : std::nullopt;
 	}
 
@@ -206,8 +206,7 @@ private:
 
 std::shared_ptr<const GroupDivider> GroupDivider::Of(const string &written, bool is_round) {
 	auto divider = std::make_shared<GroupDivider>();
-	divider->is_round = is_round;
-	const auto marked = Reader(written, *divider).Read();
+	const auto marked = Reader(written, *divider).Read(is_round);
 	if (!marked) {
 		return nullptr;
 	}
@@ -324,17 +323,16 @@ bool GroupDivider::Divide(std::string_view text, Match &match, pcre2_match_conte
 	if (!find()) {
 		return is_within_limits;
 	}
-	bool has_moved = false;
 	for (search.moved = 0; search.moved < 2 * pieces.size() && is_within_limits; search.moved++) {
 		while ((search.Improves(match[0].begin) || search.Improves(search.end)) && find()) {
-			has_moved = true;
+			// Each match that is found has the boundary further on.
 		}
 	}
 	auto span_of = [&](uint32_t number) {
 		const size_t begin = search.places[2 * number], end = search.places[2 * number + 1];
 		return begin == PCRE2_UNSET ? Span() : Span{static_cast<int64_t>(begin), static_cast<int64_t>(end)};
 	};
-	for (idx_t i = 0; (has_moved || is_round) && i < captures.size(); i++) {
+	for (idx_t i = 0; i < captures.size(); i++) {
 		match[i + 1] = span_of(captures[i]);
 	}
 	for (auto &repeat : repeats) {

@@ -60,7 +60,6 @@ private:
 		idx_t piece;
 	};
 
-	bool is_round = false;
 	vector<Piece> pieces;
 	vector<Repeat> repeats;
 	// The numbers that the pattern's own captures have in the marked pattern.
