@@ -52,7 +52,7 @@ with Server(program, f"{folder}/one", *flags) as server:
         own.execute("CREATE USER reader PASSWORD 'p'; GRANT SELECT ON notes TO reader")
         awake_rows = system_rows()
         server.execute(f"ALTER TENANT acme SET ({QUICK})")
-        equal(column(server, "kept_awake_by", "acme"), "connections")
+        until(lambda: column(server, "kept_awake_by", "acme") == "connections")
 
     @checked
     def _():
