@@ -77,6 +77,8 @@ def run(server):
 
 def take_fast_paths(server):
     session = server.connect()
+    # These are the paths of what no plan on ids takes, which keyed_levels.py covers.
+    session.execute("SET disabled_rewrites = 'plan on ids'")
     for path, sql in [
         (SECOND, "SELECT avg(n), count(DISTINCT visit) FROM (SELECT visit, count(*) AS n FROM hits GROUP BY 1) v"),
         (SECOND, "SELECT path, count(*) FROM (SELECT DISTINCT visit, path FROM hits) v GROUP BY 1"),
