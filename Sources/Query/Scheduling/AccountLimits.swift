@@ -3,8 +3,8 @@ internal import Glibc
 /// The terms of a tenant's account for learning. docs/operate/sizing.md states them.
 package enum AccountLimits {
     /// Of a statement's CPU time, with `rerun_cpu` on top; and of the time that learned things have saved it.
-    static let statementPercent: Int = 40
-    static let savedPercent: Int = 25
+    static let statementPercent: Int = 80
+    static let savedPercent: Int = 50
     /// What the first statements may have built. Tests that need builds on any machine set more.
     package static let openingNanos: Int =
         unsafe getenv("LBX_TEST_OPENING_NANOS").flatMap { unsafe Int(String(cString: $0)) } ?? 600_000_000

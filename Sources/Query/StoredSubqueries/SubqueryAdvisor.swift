@@ -227,14 +227,18 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
         return due.sorted { dueAt($0.value) < dueAt($1.value) }
     }
 
-    /// The best gain first.
+    /// The best gain first. A subquery waits for a better one around it or inside it, even if only its own build is
+    /// covered: that build would use up the funds and the credit of both.
     private mutating func demanded(at now: Double) -> [(key: Subquery.Digest, value: Record)] {
         let due = records.filter { isDue($0.value, at: now) }
         for key in due.keys where records[key]?.dueSince == nil { records[key]?.dueSince = now }
         let hasWaited = due.values.contains { now - ($0.dueSince ?? now) >= limits.patienceSeconds }
         guard hasWaited || now >= quietAt else { return [] }
         func net(_ record: Record) -> Int { gain(of: record) - record.cost.estimatedNanos }
-        return due.sorted { (net($0.value), $1.value.number) > (net($1.value), $0.value.number) }
+        let ordered = due.sorted { (net($0.value), $1.value.number) > (net($1.value), $0.value.number) }
+        return ordered.reduce(into: []) { chosen, next in
+            if !chosen.contains(where: { $0.value.relatives.contains(next.key) }) { chosen.append(next) }
+        }
     }
 
     private func isDue(_ record: Record, at now: Double) -> Bool {

@@ -115,6 +115,17 @@ import Testing
         #expect(first == 1 && second == nil)
     }
 
+    @Test mutating func theFundsAreSavedForTheBestOfNestedSubqueries() {
+        for _ in 0..<2 { observe(subquery(1), subquery(2, share: 0.5, parent: 0), ms: 900) }
+        _ = nextKey(at: 10)
+        advisor.buildEnded(1, .deferred(estimatedNanos: 1_000, reason: "costly"), nanos: 1, at: 10)
+        funds = 999
+        let inner = nextKey(at: 11)
+        for _ in 0..<2 { observe(subquery(3), ms: 200, at: 11) }
+        let unrelated = nextKey(at: 20)
+        #expect(inner == nil && unrelated == 3)
+    }
+
     @Test mutating func onlyConditionsThatNeverChangedAreApplied() throws {
         for customer: UInt128 in [20, 21] {
             var own = subquery(1)
