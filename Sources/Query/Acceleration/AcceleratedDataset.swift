@@ -53,6 +53,9 @@ final class AcceleratedDataset: Sendable {
         /// The signatures of the indexed columns, as they are on disk.
         var savedIndexes: Set<String> = []
 
+        /// Of its tenant's largest dataset or table.
+        var largestBytes: Int = 0
+
         func rollupBytes(declared: Bool) -> Int {
             rollups.reduce(0) { $0 + ($1.isDeclared == declared ? $1.bytes : 0) }
         }
@@ -66,8 +69,11 @@ final class AcceleratedDataset: Sendable {
 
         /// For partials and the kernels together: what rollups leave of the budget of all derived data.
         private var cacheBudget: Int {
-            let share = max(
-                2 * AccelerationLimits.memoryBytesMin, Int(Double(status.bytes) * AccelerationLimits.derivedShare))
+            let own: Int = Int(Double(status.bytes) * AccelerationLimits.derivedShare)
+            let lent: Int = min(
+                status.bytes * AccelerationLimits.joinedDerivedFactor,
+                Int(Double(largestBytes) * AccelerationLimits.derivedShare / 2))
+            let share: Int = max(2 * AccelerationLimits.memoryBytesMin, own, lent)
             return max(0, min(share, status.spareBytes - rollupBytes(declared: true)) - rollupBytes(declared: false))
         }
 
@@ -98,7 +104,7 @@ final class AcceleratedDataset: Sendable {
     }
 
     /// Returns whether maintenance is due.
-    func update(_ status: DatasetStatus, now: Double) -> Bool {
+    func update(_ status: DatasetStatus, largestBytes: Int, now: Double) -> Bool {
         let (old, new) = (state.withLock { $0.status }, status.snapshot)
         // Compared outside the lock: the last reference to a snapshot runs its owner's callback.
         let (isReplaced, kernelBytes) = (old.snapshot !== new, kernels.bytes)
@@ -106,7 +112,7 @@ final class AcceleratedDataset: Sendable {
             state.hasChanged =
                 state.hasChanged || isReplaced || old.declared != status.declared
                 || old.settledEpochs != status.settledEpochs || old.sourceIndexes != status.sourceIndexes
-            state.status = status
+            (state.status, state.largestBytes) = (status, largestBytes)
             let budget = new == nil ? 0 : state.partialBudget(kernelBytes: kernelBytes)
             state.partials.share(budget, withRollupBytes: state.rollupBytes(declared: false))
             let hasChecks = (!state.checks.isEmpty || state.partialCheck != nil) && !account.isOverdrawn

@@ -14,6 +14,9 @@ enum AccelerationLimits {
     static let rollupShare = 0.6
     /// With the ids, indexes, selections and memos of the scan kernels they take this share, or twice the minimum.
     static let derivedShare: Double = 0.6
+    /// A relation with one row for each session is smaller than the dictionary of its key. So it may take so many times
+    /// its size, up to half of what its tenant's largest relation may.
+    static let joinedDerivedFactor: Int = 2
     /// The kernels leave a partial for each slice while those have at most so many groups together.
     static let kernelPartialGroupsMax: Int = 65_536
     /// Distinct values are collected in bitmaps, which can be cached, if at most so many rows are left to scan.

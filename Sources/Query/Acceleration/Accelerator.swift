@@ -220,6 +220,8 @@ public final class Accelerator: Sendable {
             spareBytes = spareBytes.map { spare in max(0, stored.reduce(spare) { $0 - $1.bytes }) }
         }
         let allBytes = others.reduce(1.0 + Double(roster.usedBytes)) { $0 + Double($1.bytes) }
+        let largestBytes: [String: Int] = roster.largestBytesByTenant.merging(
+            others.map { ($0.tenant, $0.bytes) }, uniquingKeysWith: max)
         var due: [String: [String]] = [:]
         var added: [String: RollupMaintenance] = [:]
         for var status in (ids?.compactMap { roster.statuses[$0] } ?? Array(roster.statuses.values)) + others {
@@ -231,7 +233,9 @@ public final class Accelerator: Sendable {
                     AcceleratedDataset(status, scheduler.account(of: status.tenant), now: now),
                     directory: folder(status))
             if known == nil { added[status.id] = own }
-            if own.dataset.update(status, now: now) { due[status.tenant, default: []].append(status.id) }
+            if own.dataset.update(status, largestBytes: largestBytes[status.tenant] ?? 0, now: now) {
+                due[status.tenant, default: []].append(status.id)
+            }
         }
         let earlier: Set<String> = exchange(&told.others, with: Set(others.map(\.id)))
         let dropped: [RollupMaintenance] = datasets.withLock { [added, current = told.others] all in
