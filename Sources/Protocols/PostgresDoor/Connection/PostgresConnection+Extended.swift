@@ -100,10 +100,9 @@ extension PostgresConnection {
         -> StatementText?
     {
         func needsCast(_ index: Int) -> Bool {
-            guard declared.indices.contains(index), PostgresType[declared[index]]?.name == "text", index < values.count,
-                case .string(let value) = values[index]
+            guard declared.indices.contains(index), index < values.count, case .string(let value) = values[index]
             else { return false }
-            return value.utf8.last == UInt8(ascii: " ")
+            return value.utf8.last == UInt8(ascii: " ") && PostgresType[declared[index]]?.name == "text"
         }
         guard declared.indices.contains(where: needsCast) else { return nil }
         var edits = TextEdits(try SQLText(statement.sql))

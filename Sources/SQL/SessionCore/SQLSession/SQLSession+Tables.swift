@@ -101,7 +101,7 @@ extension SQLSession {
             if let running, !isJoint, try await cluster?.commitShared(running) != true {
                 try await running.commit(waits: derived.isSynchronous, isLocal: derived.commitsLocally)
             }
-            try await context.definitionCommit.run(with: isJoint ? running : nil)
+            if work.hasControlChanges { try await context.definitionCommit.run(with: isJoint ? running : nil) }
         } catch {
             let areTablesCommitted: Bool = error.sqlState == LeibrixError.unfinishedCommitState
             rollBackTables()
