@@ -86,8 +86,11 @@ ValuesPtr ComputeWindow(Run &run, const Column &column) {
 	auto &argument = *column.arguments[0];
 	auto given = run.PresenceOf(argument);
 	auto values = column.window.kind == Ordering::Output::COUNT ? nullptr : Widened(run, run.ValuesOf(argument));
-	auto read = [places, present = given ? given->Data() - 1 : nullptr,
+	// The ends of partitions are mispredicted, so the processor does not read ahead by itself.
+	auto ahead = [places, last = sorted.count - 1](idx_t position) { return places[MinValue(position + 24, last)]; };
+	auto read = [places, ahead, present = given ? given->Data() - 1 : nullptr,
 	             integers = values ? values->Data<int64_t>() - 1 : nullptr](idx_t position, int64_t &value) {
+		__builtin_prefetch(integers ? integers + ahead(position) : nullptr);
 		value = integers ? integers[places[position]] : 0;
 		return !present || present[places[position]];
 	};
@@ -95,8 +98,9 @@ ValuesPtr ComputeWindow(Run &run, const Column &column) {
 	WithWidth(result->Width(), [&](auto element) {
 		using T = decltype(element);
 		sorted.Accumulate(column.window, read,
-		                  [places, by_row = result->Data<T>() - 1,
+		                  [places, ahead, by_row = result->Data<T>() - 1,
 		                   present = presence->Data() - 1](idx_t position, auto state, bool is_set) {
+							  __builtin_prefetch(by_row + ahead(position), 1);
 							  by_row[places[position]] = T(state);
 							  present[places[position]] = is_set;
 						  });

@@ -24,11 +24,11 @@ public:
 
 	template <class T>
 	T Get(idx_t column) const {
-		return duckdb::UnifiedVectorFormat::GetData<T>(formats[column])[formats[column].sel->get_index(row)];
+		return At<T>(column);
 	}
 	// Valid until the next row.
 	std::string_view Text(idx_t column) const {
-		auto &value = duckdb::UnifiedVectorFormat::GetData<string_t>(formats[column])[formats[column].sel->get_index(row)];
+		auto &value = At<string_t>(column);
 		return std::string_view(value.GetData(), value.GetSize());
 	}
 	string Copy(idx_t column) const {
@@ -56,7 +56,13 @@ public:
 	idx_t row = 0;
 
 private:
-	vector<duckdb::UnifiedVectorFormat> formats;
+	// DuckDB's accessors are calls that check the type and the bounds, which takes longer than many a body.
+	template <class T>
+	const T &At(idx_t column) const {
+		return reinterpret_cast<const T *>(formats[column].data)[formats[column].sel->get_index(row)];
+	}
+
+	std::vector<duckdb::UnifiedVectorFormat> formats;
 };
 
 // Copies bytes for a result. Short ones need no call into the library.
@@ -69,7 +75,7 @@ inline string_t KeepBytes(Vector &result, std::string_view bytes) {
 
 template <class T>
 void Store(Vector &result, idx_t row, const T &value) {
-	duckdb::FlatVector::GetData<T>(result)[row] = value;
+	reinterpret_cast<T *>(result.GetData())[row] = value;
 }
 inline void Store(Vector &result, idx_t row, std::string_view value) {
 	duckdb::FlatVector::GetData<string_t>(result)[row] = KeepBytes(result, value);
