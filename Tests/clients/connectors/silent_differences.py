@@ -165,6 +165,10 @@ with running:
         ):
             sql = f"INSERT INTO limited ({column}) VALUES ({value})"
             equal((sql, [failure(side.execute, sql).sqlstate for side in links]), (sql, [state, state]))
+        both("CREATE TYPE label AS (s varchar(9), n int)")
+        sql = "INSERT INTO limited (tags) VALUES (ARRAY['(abcd,1)'::tag])"
+        equal([failure(side.execute, sql).sqlstate for side in links], ["22001"] * 2)
+        equal(failure(server.execute, "SELECT r::tag FROM (SELECT 'abcd'::text AS s, 1 AS n) r").sqlstate, "0A000")
 
     @checked
     def mixed_values():
@@ -176,6 +180,19 @@ with running:
             for text in "x::text", "x || ''", "concat(x)":
                 same(f"SELECT {text} FROM {rows} ORDER BY x")
             same(f"SELECT count(*) FROM {rows} WHERE x::text = '0'")
+        both("""CREATE VIEW stacked AS SELECT a AS x FROM mixed UNION ALL SELECT b FROM mixed;
+            CREATE TABLE piled AS SELECT * FROM (SELECT a FROM mixed UNION ALL SELECT b FROM mixed) q(x);
+            CREATE TABLE filled (x numeric); INSERT INTO filled TABLE stacked""")
+        for query in (
+            "SELECT x::text FROM stacked", "SELECT x::text FROM piled", "SELECT x::text FROM filled",
+            "SELECT count(*) FROM stacked WHERE x::text = '0'", "SELECT min(x)::text FROM stacked",
+            "SELECT to_json(x)::text FROM stacked", "WITH s AS MATERIALIZED (TABLE stacked) SELECT x || '' FROM s",
+            "SELECT x::text FROM (SELECT * FROM (SELECT a FROM mixed) s UNION ALL SELECT 0.5) q(x)",
+            "SELECT x::text FROM (SELECT coalesce(nullif(a, 2), b) FROM mixed GROUP BY 1) q(x)",
+            "SELECT (CASE WHEN a = 0 THEN 1 ELSE 1.5 END)::text FROM mixed GROUP BY CASE WHEN a = 0 THEN 1 ELSE 1.5 END",
+            "SELECT coalesce(sum(b) FILTER (WHERE a > 0), 0)::text FROM mixed GROUP BY a",
+        ):
+            equal((query, sorted(server.rows(query))), (query, sorted(source.rows(query))))
         for pattern in "ab", "ab__", "ab____", "ab%":
             same(f"SELECT a FROM mixed WHERE coalesce(c, d) LIKE '{pattern}' ORDER BY a")
             same(f"SELECT a FROM mixed, unnest(ARRAY[c]) x WHERE x LIKE '{pattern}' ORDER BY a")
@@ -216,6 +233,14 @@ with running:
             pattern = "(a|ab|)" + "".join(part(2) for _ in range(chance.randint(1, 2)))
             same("SELECT t, regexp_match(t, %s) FROM unnest(%s::text[]) t ORDER BY t", [pattern, texts])
 
+        def optional(depth):
+            if depth == 0 or chance.random() < 0.3:
+                return chance.choice(["a", "b", "ab", "a?", "b?", "a*", ".?"])
+            return "(" + optional(depth - 1) + optional(depth - 1) + chance.choice([")", ")?"])
+
+        for pattern in ["(a?(ab)?)(b?)"] + [optional(2) + optional(2) for _ in range(150)]:
+            same("SELECT t, regexp_match(t, %s) FROM unnest(%s::text[]) t ORDER BY t", [pattern, texts + ["ab"]])
+
     @checked
     def streams():
         """a view over a source has the digits of a quotient and the order of each type, and no user"""
@@ -230,6 +255,13 @@ with running:
         server.execute("INSERT INTO samples VALUES ('NaN', 1.01, 2000000001)")
         for place, item in enumerate(items):
             server.expect(f"SELECT v::text FROM sampled{place}", source.rows(f"SELECT ({item})::text FROM sample"))
+        both("CREATE TABLE zeros (id int PRIMARY KEY, z float8); INSERT INTO zeros VALUES (1, '-0'), (2, 1)")
+        for place, query in enumerate(["SELECT z FROM zeros", "SELECT z, count(*) FROM zeros GROUP BY z"]):
+            both(f"CREATE MATERIALIZED VIEW signed{place} AS {query}")
+            same(f"SELECT z::text FROM signed{place} ORDER BY z")
+        server.execute("DELETE FROM zeros WHERE id = 1")
+        for place in 0, 1:
+            server.expect(f"SELECT z FROM signed{place}", [(1,)])
         for kind in "MATERIALIZED VIEW", "STREAM":
             server.refuses(f"CREATE {kind} mine AS SELECT t FROM samples WHERE t = current_user", "on the user")
         server.execute("CREATE MATERIALIZED VIEW mine AS SELECT t, current_user AS who FROM sample")

@@ -1,6 +1,8 @@
 // Where decimals meet, in CASE, UNION or an array, the engine gives them one type of at most 38 digits, and keeps those before the point: beside a
 // numeric(38,0), or a sum, 1.55 would become 2. A plan that has such a cast is never run. Its statement is read once more, with every decimal that can
 // meet another as a numeric without a precision; that is slower, so all other statements are spared it.
+// A plan that shows the digits of a padded number (padded_numbers.cpp) is read again in the same way.
+#include "padded_numbers.hpp"
 #include "../dialect.hpp"
 #include "../functions/functions.hpp"
 #include "../functions/binding.hpp"
@@ -79,8 +81,9 @@ bool LosesDigits(ClientContext &context, const SelectStatement &query) {
 }
 
 void RejectLostDigits(OptimizerExtensionInput &input, unique_ptr<LogicalOperator> &plan) {
-	auto state = LosesDigits(*plan) ? DialectState::Of(input.context) : nullptr;
-	if (state && state->IsPostgres(input.context)) {
+	bool loses = LosesDigits(*plan);
+	auto state = loses || ShowsPaddedNumber(*plan) ? DialectState::Of(input.context) : nullptr;
+	if (state && state->IsPostgres(input.context) && (loses || !state->Reading().widens)) {
 		state->loses_digits = true;
 		Fail(failures::OUT_OF_RANGE, "22003",
 		     "numbers of different scales need more than 38 digits together\nCast them to one type, such as "
@@ -107,6 +110,14 @@ static void Widen(Tree &value) {
 	}
 }
 
+// Beside an integer a constant is the only decimal.
+static void WidenFraction(Tree &value) {
+	if (value->GetExpressionClass() == ExpressionClass::CONSTANT &&
+	    value->Cast<ConstantExpression>().value.type().id() == LogicalTypeId::DECIMAL) {
+		value = Wrapped("lbx_widened", std::move(value));
+	}
+}
+
 static void WidenColumns(QueryNode &node) {
 	if (node.type != QueryNodeType::SELECT_NODE) {
 		return;
@@ -121,6 +132,7 @@ static void WidenColumns(QueryNode &node) {
 			item->SetAlias(item->Cast<ColumnRefExpression>().GetColumnName());
 		}
 		Widen(item);
+		WidenFraction(item);
 	}
 }
 
@@ -163,13 +175,10 @@ static void WidenInside(Tree &expression) {
 	           type == ExpressionType::ARRAY_CONSTRUCTOR || type == ExpressionType::COMPARE_IN || type == ExpressionType::COMPARE_NOT_IN) {
 		ParsedExpressionIterator::EnumerateChildren(*expression, Widen);
 	}
-	// Beside an integer a constant is the only decimal.
-	if (auto name = kind == ExpressionClass::FUNCTION ? expression->Cast<FunctionExpression>().function_name : string(); name == "*" || name == "+" || name == "-") {
-		ParsedExpressionIterator::EnumerateChildren(*expression, [](Tree &operand) {
-			if (operand->GetExpressionClass() == ExpressionClass::CONSTANT && operand->Cast<ConstantExpression>().value.type().id() == LogicalTypeId::DECIMAL) {
-				operand = Wrapped("lbx_widened", std::move(operand));
-			}
-		});
+	auto name = kind == ExpressionClass::FUNCTION ? expression->Cast<FunctionExpression>().function_name : string();
+	if (name == "*" || name == "+" || name == "-" || kind == ExpressionClass::CASE ||
+	    type == ExpressionType::OPERATOR_COALESCE) {
+		ParsedExpressionIterator::EnumerateChildren(*expression, WidenFraction);
 	}
 }
 

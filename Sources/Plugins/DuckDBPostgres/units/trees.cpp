@@ -16,6 +16,7 @@
 #include "../passes/labels.cpp"
 #include "../rewrites/list_folding.cpp"
 #include "../passes/lost_digits.cpp"
+#include "../passes/padded_numbers.cpp"
 #include "../functions/time/moment_casts.cpp"
 #include "../functions/time/moments.cpp"
 #include "../rewrites/number_shapes.cpp"

@@ -24,6 +24,7 @@ extension QueryAnalyzer {
             _ = writeCast(to: "int8", at: operand.position)
         }
         cut(fieldsOf: operand, as: type.oid)
+        refuseUncut(operand, value, as: type.oid)
         // The engine's BIT has any length, and the grammar's has one bit.
         guard syntax.names.last == "bit", syntax.dimensions == 0, syntax.modifiers.first?.position == -1 else { return }
         if case .bits = operand.kind { return require(.cast(Self.firstBitType), at: operand.position) }
@@ -87,13 +88,29 @@ extension QueryAnalyzer {
         if let refusal = inner.styleRefusal { (analysis.refusal, styleRefusal) = (refusal, refusal) }
     }
 
+    /// A row that is not written as ROW(…) has no text in which its fields could be cut.
+    private mutating func refuseUncut(_ row: ExpressionSyntax, _ value: Typed, as type: UInt32) {
+        if case .row = row.kind { return }
+        // A relation's whole row has no type here.
+        let isName: Bool = if case .column = row.kind { true } else { false }
+        guard value.type.map({ $0.oid != type && "CP".contains(rules.category($0.oid)) }) ?? isName,
+            let field = rules.fields(of: type)?.first(where: { Self.length(of: $0) != nil })
+        else { return }
+        refuse("field \"\(field.name)\" cannot be cut to its length here", hint: "List the fields in ROW(…).")
+    }
+
+    private static func length(of field: TableColumn) -> Int? {
+        guard field.type == .varchar, field.modifier != .anyLength, case .length(let length)? = field.modifier
+        else { return nil }
+        return Int(length)
+    }
+
     /// The engine's composite type does not know the lengths of its fields.
     mutating func cut(fieldsOf row: ExpressionSyntax, as type: UInt32) {
         guard case .row(let items) = row.kind, let fields = rules.fields(of: type) else { return }
         for (item, field) in zip(items, fields) {
             if let inner = field.userType { cut(fieldsOf: item, as: inner.rawValue) }
-            guard field.type == .varchar, field.modifier != .anyLength, case .length(let length)? = field.modifier
-            else { continue }
+            guard let length = Self.length(of: field) else { continue }
             if case .null = item.kind { continue }
             if case .string(let text) = item.kind, text.unicodeScalars.count <= length { continue }
             if writeCast(to: "lbx_varchar(\(length))", at: item.castPosition) { continue }

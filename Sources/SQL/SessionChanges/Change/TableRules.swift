@@ -62,21 +62,20 @@ package struct TableRules: StatementWork {
 
     /// The engine's structure has neither the lengths nor the domains of a composite type's fields.
     private func fieldChecks(of column: TableColumn) -> [CheckConstraint] {
-        guard let type = composite(of: column) else { return [] }
+        guard let type = composites(of: column).first else { return [] }
         return conditions(of: sqlIdentifier(column.name), column.type, column, depth: 0).map {
             CheckConstraint(id: type.id, name: type.name, sql: $0)
         }
     }
 
-    /// Of the column, or of its elements. Those are known by their fields alone, which must be one type's.
-    private func composite(of column: TableColumn) -> TypeDefinition? {
+    /// Of the column, or of its elements. Those are known by their fields alone, so they must fit each type with these.
+    private func composites(of column: TableColumn) -> [TypeDefinition] {
         var element: DataType = column.type
         while case .list(let inner) = element { element = inner }
-        guard case .structure = element else { return nil }
+        guard case .structure = element else { return [] }
         let catalog = context.tableCatalog
-        if let own = column.userType.flatMap(catalog.type), own.domain == nil { return own }
-        let alike: [TypeDefinition] = catalog.types.filter { $0.domain == nil && $0.storedType == element }
-        return alike.count == 1 ? alike[0] : nil
+        if let own = column.userType.flatMap(catalog.type), own.domain == nil { return [own] }
+        return catalog.types.filter { $0.domain == nil && $0.storedType == element }
     }
 
     /// For a value of the column, or an element of it. Each condition raises its own error.
@@ -88,7 +87,7 @@ package struct TableRules: StatementWork {
                 "len(list_transform(\(value), lambda \(item): \($0))) >= 0"
             }
         case .structure:
-            return (composite(of: column)?.fields ?? []).flatMap { field -> [String] in
+            return composites(of: column).flatMap(\.fields).flatMap { field -> [String] in
                 let part: String = "struct_extract(\(value), \(sqlString(field.name)))"
                 let domain = field.namedType.flatMap(context.tableCatalog.type).map(context.tableCatalog.withInherited)
                 let own: [String] = conditions(of: part, field.type, field, depth: depth)
@@ -108,7 +107,7 @@ package struct TableRules: StatementWork {
 
     /// A table with what the domains of its columns ask of rows, for whoever writes some.
     package func withDomains(_ table: TableDefinition) -> TableDefinition {
-        guard table.columns.contains(where: { $0.namedType != nil || composite(of: $0) != nil }) else { return table }
+        guard table.columns.contains(where: { $0.namedType != nil || !composites(of: $0).isEmpty }) else { return table }
         let catalog = context.tableCatalog
         var table = table
         table.checks += table.columns.flatMap { fieldChecks(of: $0) }

@@ -264,7 +264,9 @@ final class KeyTable {
             switch kindLane[index] {
             case .int: if record.load(offset, as: Int64.self) != vector.ints[row] { return false }
             case .bool: if record.load(offset, as: Int64.self) != Int64(vector.bools[row]) { return false }
-            case .double: if record.load(offset, as: UInt64.self) != Self.doubleBits(vector.doubles[row]) { return false }
+            case .double:
+                let held: UInt64 = Self.doubleBits(record.load(offset, as: Double.self))
+                if held != Self.doubleBits(vector.doubles[row]) { return false }
             case .text: if !(record.load(offset, as: TextRef.self) == vector.texts[row]) { return false }
             case .huge: if record.loadHuge(offset) != vector.huges[row] { return false }
             }
@@ -318,7 +320,7 @@ final class KeyTable {
             switch kindLane[index] {
             case .int: record.store(vector.ints[row], at: offset)
             case .bool: record.store(Int64(vector.bools[row]), at: offset)
-            case .double: record.store(Self.doubleBits(vector.doubles[row]), at: offset)
+            case .double: record.store(vector.doubles[row], at: offset)
             case .text: record.store(heap.keep(vector.texts[row]), at: offset)
             case .huge: record.storeHuge(vector.huges[row], at: offset)
             }

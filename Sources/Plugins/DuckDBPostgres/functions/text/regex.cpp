@@ -209,7 +209,8 @@ vector<Match> Pattern::Find(std::string_view text, idx_t from, idx_t count_max) 
 		return FindSecond(text, from, count_max);
 	}
 	auto prefers_other = [&](const Span &span) {
-		const auto end = PreferredEnd(text, span.begin);
+		const bool is_longest = preference == Preference::LONGEST && idx_t(span.end) == text.size();
+		const auto end = is_longest ? span.end : PreferredEnd(text, span.begin);
 		return end >= 0 && end != span.end;
 	};
 	vector<Match> matches;

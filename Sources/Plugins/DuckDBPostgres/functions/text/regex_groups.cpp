@@ -58,7 +58,12 @@ private:
 				run = Preference::FIRST;
 				continue;
 			}
-			const Preference part = written[at] == '(' && depth < DEPTH_MAX ? Group(depth + 1, run) : Atom();
+			const bool is_group = written[at] == '(' && depth < DEPTH_MAX;
+			const Preference part = is_group ? Group(depth + 1, run) : Atom();
+			// In (a?(ab)?) the whole is longest where its first part is not.
+			const bool is_own_piece = depth == 0 && divider.captures.size() > captures;
+			has_overlap |= is_group && !is_own_piece && lookarounds == 0 && part != Preference::FIRST &&
+			               (depth > 0 ? whole : run) != Preference::FIRST;
 			whole = Either(whole, part);
 			run = divider.captures.size() > captures ? Preference::FIRST : Either(run, part);
 		}

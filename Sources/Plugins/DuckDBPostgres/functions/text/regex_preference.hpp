@@ -16,12 +16,14 @@ public:
 		if (levels.size() > 1) {
 			const auto inner = levels.back().Whole();
 			levels.pop_back();
-			levels.back().Next(inner);
+			levels.back().Next(inner, true);
 		}
 	}
 	void Alternative() { has_alternatives = levels.back().has_branches = true; }
 	// One that allows several counts.
 	void Quantifier(bool is_lazy) {
+		// In a?(ab)? the longest match leaves out the first part.
+		has_alternatives |= levels.back().ends_with_group && (has_lazy || has_greedy);
 		(is_lazy ? has_lazy : has_greedy) = true;
 		levels.back().last = is_lazy ? Preference::SHORTEST : Preference::LONGEST;
 	}
@@ -41,8 +43,10 @@ private:
 		// Of the first atom that has one, and of the last atom, which a quantifier may yet change.
 		Preference first = Preference::FIRST;
 		Preference last = Preference::FIRST;
+		bool ends_with_group = false;
 
-		void Next(Preference atom) {
+		void Next(Preference atom, bool is_group = false) {
+			ends_with_group = is_group;
 			first = first == Preference::FIRST ? last : first;
 			last = atom;
 		}
