@@ -36,6 +36,10 @@ public struct Demo: Sendable {
         progress.line(Self.buildNote + "\n")
         try await makeLake(progress)
         let shutdown = ShutdownSignal()
+        let signalled = Task<Void, Never> {
+            await shutdown.wait()
+            progress.line("Stopping once the work under way has ended. A second Ctrl-C ends it at once.")
+        }
         let server = try await Server.start(configuration)
         defer { progress.end() }
         progress.line("\nServing on \(server.postgres) (PostgreSQL) and \(server.http) (HTTP). The data lie in \(lake.directory).")
@@ -71,7 +75,7 @@ public struct Demo: Sendable {
         if !once {
             progress.line(connectText(server))
             async let feeding: Void = feed(orders, server.postgres, progress)
-            await shutdown.wait()
+            await signalled.value
             orders.stop()
             await feeding
         }
