@@ -131,6 +131,9 @@ def judge(shape: str, runs: list[Values], as_literals: bool, in_block: bool = Fa
             reference.execute("SET reference_mode = off; SET disabled_rewrites = 'generic plan'")
             wanted = outcome(reference, shape, values, as_literals)
             reference.execute("SET reference_mode = on; RESET disabled_rewrites")
+        elif own[0] == ("42501", None) and isinstance(wanted[0], str):
+            # A statement with a bad value and a missing right may fail for either.
+            continue
         visits.assert_agree(own, wanted, (shape, values, as_literals))
     return planned
 
