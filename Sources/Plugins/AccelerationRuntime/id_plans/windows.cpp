@@ -1,5 +1,8 @@
 // Window functions of an id plan. The rows stay where they are: one sort gives their order, each function walks it, and
 // writes its result to the row's own place. So all windows with that order share the sort, on any level.
+//
+// Events mostly lie in the order of their times already. Then a running aggregate, a row number, `lag` and `lead` need
+// no sort: they pass over the rows once, with a state for each partition.
 #include "run.hpp"
 #include "../operators/sorted_rows.hpp"
 
@@ -11,7 +14,123 @@ static SortedRows PositionsOf(const Rows &sorted) {
 	return {sorted.of_inputs[0]->Data(), sorted.marks.Data(), sorted.count};
 }
 
+namespace {
+
+using Output = Ordering::Output;
+
+// Rows whose only sort key never falls. A sort gives the same order, also among peers.
+struct StoredOrder {
+	static std::optional<StoredOrder> Of(Run &run, const Relation &ordered) {
+		bool is_reversed = ordered.kind == Relation::REVERSED;
+		auto &sorted = is_reversed ? *ordered.inputs[0] : ordered;
+		auto key = sorted.keys.size() == 1 && sorted.orders.size() == 1 ? sorted.orders[0].column : nullptr;
+		if (!key || KindOf(key->type) != LBX_VALUE_INTEGER || !EqualsByBytes(key->type)) {
+			return std::nullopt;
+		}
+		auto times = Widened(run, run.ValuesOf(*key));
+		if (times->presence || !std::is_sorted(times->Data<int64_t>(), times->Data<int64_t>() + times->count)) {
+			return std::nullopt;
+		}
+		bool is_descending = sorted.orders[0].direction == OrderType::DESCENDING;
+		return StoredOrder{run.IdsOf(*sorted.keys[0]), std::move(times), is_descending != is_reversed};
+	}
+
+	// `add` takes a row and its partition, and so does `write` once all rows of its frame were added.
+	template <class Add, class Write>
+	void Pass(Output::End end, Add add, Write write) const {
+		const uint32_t *numbers = partitions->Data();
+		const int64_t *keys = times->Data<int64_t>();
+		const int64_t count = times->count, step = is_backward ? -1 : 1, last = is_backward ? 0 : count - 1;
+		for (int64_t row = count - 1 - last, written = row; row != last + step && count > 0; row += step) {
+			add(row, numbers[row]);
+			if (end == Output::ROW || row == last || keys[row + step] != keys[row]) {
+				for (; written != row + step; written += step) {
+					write(written, numbers[written]);
+				}
+			}
+		}
+	}
+
+	IdsPtr partitions;
+	ValuesPtr times;
+	bool is_backward;
+};
+
+// Without `values` it counts the rows that are `given`, or all.
+template <Output::Kind KIND, class T>
+void AccumulateInOrder(Run &run, const StoredOrder &order, Output::End end, const int64_t *values, const uint8_t *given,
+                       Values &result) {
+	using State = std::conditional_t<KIND == Output::SUM, __int128, int64_t>;
+	constexpr State INITIAL = SortedRows::INITIAL_STATE<KIND, State>;
+	idx_t count = order.partitions->high + 1;
+	auto state_array = run.Allocate<State>(count);
+	auto set_array = run.Allocate<uint8_t>(count, true);
+	auto presence = run.NewPresence(result.count);
+	std::fill_n(state_array.Data(), count, INITIAL);
+	auto add = [=, states = state_array.Data(), are_set = set_array.Data()](idx_t row, uint32_t partition) {
+		bool is_valid = !given || given[row];
+		states[partition] = SortedRows::Fold<KIND>(states[partition], is_valid, values ? values[row] : 0);
+		are_set[partition] |= is_valid | (KIND == Output::COUNT);
+	};
+	auto write = [states = state_array.Data(), are_set = set_array.Data(), results = result.Data<T>(),
+	              present = presence->Data()](idx_t row, uint32_t partition) {
+		results[row] = T(states[partition]);
+		present[row] = are_set[partition];
+	};
+	order.Pass(end, add, write);
+	result.presence = memchr(presence->Data(), 0, result.count) ? std::move(presence) : nullptr;
+}
+
+// Null if the function needs a sort.
+ValuesPtr ComputeInStoredOrder(Run &run, const Column &column) {
+	auto kind = column.window.kind;
+	bool is_number = kind == Output::ROW_NUMBER;
+	bool is_running = is_number || (kind >= Output::COUNT && column.window.end != Output::PARTITION);
+	auto order = is_running ? StoredOrder::Of(run, *column.of) : std::nullopt;
+	if (!order) {
+		return nullptr;
+	}
+	auto given = is_number ? nullptr : run.PresenceOf(*column.arguments[0]);
+	auto values = kind > Output::COUNT ? Widened(run, run.ValuesOf(*column.arguments[0])) : nullptr;
+	auto result = run.NewValues(column.type, order->times->count);
+	WithWidth(result->Width(), [&](auto element) {
+		using T = decltype(element);
+		auto accumulate = kind == Output::SUM   ? AccumulateInOrder<Output::SUM, T>
+		                  : kind == Output::MIN ? AccumulateInOrder<Output::MIN, T>
+		                  : kind == Output::MAX ? AccumulateInOrder<Output::MAX, T>
+		                                        : AccumulateInOrder<Output::COUNT, T>;
+		accumulate(run, *order, is_number ? Output::ROW : column.window.end, values ? values->Data<int64_t>() : nullptr,
+		           given ? given->Data() : nullptr, *result);
+	});
+	return result;
+}
+
+// Null unless the other row is a neighbour.
+IdsPtr FindNeighboursInStoredOrder(Run &run, const Column &column) {
+	bool is_neighbour = column.window.kind == Output::SHIFTED && (column.window.offset == 1 || column.window.offset == -1);
+	auto order = is_neighbour ? StoredOrder::Of(run, *column.of) : std::nullopt;
+	if (!order) {
+		return nullptr;
+	}
+	order->is_backward ^= column.window.offset == 1;
+	auto others = run.NewRows(order->times->count, order->times->count, true);
+	auto latest = run.Allocate<uint32_t>(order->partitions->high + 1, true);
+	order->Pass(
+		Output::ROW, [](idx_t, uint32_t) {},
+		[by_row = others->Data(), by_partition = latest.Data()](idx_t row, uint32_t partition) {
+			by_row[row] = std::exchange(by_partition[partition], uint32_t(row + 1));
+		});
+	return others;
+}
+
+} // namespace
+
 RowsPtr Sort(Run &run, const Relation &sorted) {
+	// The kernels would leave a partition of peers alone, where a pass backwards reverses it.
+	if (auto stored = StoredOrder::Of(run, sorted); stored && stored->is_backward) {
+		SortKey ascending{sorted.orders[0].column, OrderType::ASCENDING, sorted.orders[0].nulls};
+		return Reverse(run, *SortRows(run, {stored->partitions}, stored->times, &ascending, stored->times->count));
+	}
 	vector<IdsPtr> partition;
 	for (auto key : sorted.keys) {
 		partition.push_back(run.IdsOf(*key));
@@ -66,6 +185,9 @@ RowsPtr Reverse(Run &run, const Rows &sorted) {
 }
 
 IdsPtr FindOtherRows(Run &run, const Column &column) {
+	if (auto neighbours = FindNeighboursInStoredOrder(run, column)) {
+		return neighbours;
+	}
 	auto sorted = PositionsOf(run.RowsOf(*column.of));
 	auto others = run.NewRows(sorted.count, sorted.count, column.window.kind == Ordering::Output::SHIFTED);
 	auto by_row = others->Data() - 1;
@@ -75,6 +197,9 @@ IdsPtr FindOtherRows(Run &run, const Column &column) {
 }
 
 ValuesPtr ComputeWindow(Run &run, const Column &column) {
+	if (auto result = ComputeInStoredOrder(run, column)) {
+		return result;
+	}
 	auto sorted = PositionsOf(run.RowsOf(*column.of));
 	auto places = sorted.places;
 	auto result = run.NewValues(column.type, sorted.count);

@@ -60,11 +60,24 @@ struct SortedRows {
 		}
 	}
 
+	template <Output::Kind KIND, class State>
+	static constexpr State INITIAL_STATE = KIND == Output::MIN   ? INT64_MAX
+	                                       : KIND == Output::MAX ? INT64_MIN
+	                                                             : 0;
+
+	template <Output::Kind KIND, class State>
+	static State Fold(State state, bool is_valid, int64_t given) {
+		State value = !is_valid ? INITIAL_STATE<KIND, State> : KIND == Output::COUNT ? 1 : given;
+		return KIND == Output::MIN   ? std::min(state, value)
+		       : KIND == Output::MAX ? std::max(state, value)
+		                             : state + value;
+	}
+
 	// `read` gets the positions in turn, sets their value, and returns false for NULL. `write` takes each position, its
 	// result, and whether that is not NULL.
 	template <Output::Kind KIND, class State, class Read, class Write>
 	void Accumulate(const Output &output, Read read, Write write) const {
-		constexpr State INITIAL = KIND == Output::MIN ? INT64_MAX : KIND == Output::MAX ? INT64_MIN : 0;
+		constexpr State INITIAL = INITIAL_STATE<KIND, State>;
 		State state = INITIAL;
 		bool is_set = false;
 		uint8_t ends_frame = output.end == Output::PEERS ? LBX_ROW_STARTS_PEERS : LBX_ROW_STARTS_GROUP;
@@ -74,10 +87,7 @@ struct SortedRows {
 			state = begins ? INITIAL : state;
 			int64_t given = 0;
 			bool is_valid = read(row, given);
-			State value = !is_valid ? INITIAL : KIND == Output::COUNT ? 1 : given;
-			state = KIND == Output::MIN   ? std::min(state, value)
-			        : KIND == Output::MAX ? std::max(state, value)
-			                              : state + value;
+			state = Fold<KIND>(state, is_valid, given);
 			is_set = (is_set & !begins) | is_valid | (KIND == Output::COUNT);
 			if (is_of_row || row + 1 == count || marks[row + 1] & ends_frame) {
 				for (; written <= row; written++) {
