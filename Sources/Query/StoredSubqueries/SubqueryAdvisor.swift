@@ -84,7 +84,7 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             let nanos = Int(Double(use.nanos) * subquery.share)
             if subquery.isServed {
                 if !noteHit(subquery.key, use, among: served, at: now) { useless.append(subquery.key) }
-            } else if subquery.fits, records[subquery.key]?.patching != nil {
+            } else if lacksOnlyPatch(index, of: use) {
                 // A build would give it nothing that a patch does not.
                 records[subquery.key]?.see(addingNanos: 0, at: now)
             } else if nanos >= limits.statementNanosMin {
@@ -92,6 +92,13 @@ struct SubqueryAdvisor<Statement: Sendable>: Sendable {
             }
         }
         return useless
+    }
+
+    /// Whether the subquery, or one around it, has stored rows that would serve it once they are patched.
+    private func lacksOnlyPatch(_ index: Int, of use: SubqueryUse) -> Bool {
+        sequence(first: index) { use.subqueries[$0].parent }.contains {
+            use.subqueries[$0].fits && records[use.subqueries[$0].key]?.patching != nil
+        }
     }
 
     /// Whether statements of the shape should read no stored subquery.

@@ -270,6 +270,15 @@ import Testing
         advisor.patchEnded(1, outcome, nanos: ms * 1_000_000, isInBackground: isInBackground, beganAt: 3)
     }
 
+    @Test mutating func nothingIsBuiltInsideRowsThatLackOnlyAPatch() {
+        buildPatchable()
+        var outdated = subquery(1)
+        outdated.fits = true
+        for _ in 0..<2 { observe(outdated, subquery(2, share: 0.5, parent: 0), ms: 900, at: 3) }
+        let key = nextKey(at: 20)
+        #expect(key == nil)
+    }
+
     @Test mutating func aStatementPatchesOnlyWhileThatCostsLessThanItSaves() {
         buildPatchable()
         let first = advisor.budget(forReaderOf: 1)
