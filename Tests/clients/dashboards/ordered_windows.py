@@ -16,6 +16,7 @@ EVENTS = """SELECT i AS id, CASE WHEN i % 500 < 2 THEN 'guest ' || i // 500 WHEN
     nullif(hash(i + 1) % 50, 7)::int AS v FROM range(300000) r(i)"""
 RUNNING = ["sum(v)", "min(v)", "max(v)", "count(v)", "count(*)"]
 NUMBERED = ["row_number()", "rank()", "lag(v)", "lead(v)", "lag(v, 1, 0)", "lag(v, 2)"]
+TABLES = ["ordered", "late", "shuffled"]
 program, folder = sys.argv[1:3]
 
 
@@ -28,9 +29,10 @@ def summary(table, call, window):
 with Server(program, f"{folder}/server") as server:
     session = server.connect()
     visits.write(f"{folder}/lake/ordered/0.parquet", EVENTS)
-    visits.write(f"{folder}/lake/late/0.parquet", f"{EVENTS} ORDER BY (i + 1000) % 300000")
+    visits.write(f"{folder}/lake/late/0.parquet", f"{EVENTS} ORDER BY i % 70001 < 800, i")
+    visits.write(f"{folder}/lake/shuffled/0.parquet", f"{EVENTS} ORDER BY hash(i)")
     session.execute(f"CREATE CATALOG lake WITH (type = 'parquet', uri = 'file://{folder}/lake')")
-    for name in "ordered", "late":
+    for name in TABLES:
         session.execute(f"CREATE DATASET {name} FROM lake.{name}")
         session.execute(f"REFRESH DATASET {name}")
 
@@ -40,16 +42,16 @@ with Server(program, f"{folder}/server") as server:
         calls = [(call, "at {}") for call in NUMBERED] + [(call, "step {}") for call in RUNNING]
         calls += [(call, "at {} ROWS UNBOUNDED PRECEDING") for call in RUNNING]
         calls += [("min(v)", "step {} RANGE BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING")]
-        for table, (call, window), direction in itertools.product(["ordered", "late"], calls, ["ASC", "DESC"]):
+        for table, (call, window), direction in itertools.product(TABLES, calls, ["ASC", "DESC"]):
             told = visits.judge(session, summary(table, call, window.format(direction)))
             assert "plan on ids" in told["fast paths"], (call, window, told)
 
     @checked
     def peers():
         """all functions of one window see its peers in one order"""
-        for direction in "ASC", "DESC":
+        for table, direction in itertools.product(TABLES, ["ASC", "DESC"]):
             rows = f"""SELECT who, id, row_number() OVER w AS n, first_value(id) OVER w AS first, lag(id) OVER w AS last
-                FROM ordered WINDOW w AS (PARTITION BY who ORDER BY step {direction})"""
+                FROM {table} WINDOW w AS (PARTITION BY who ORDER BY step {direction})"""
             wrong = "count(*) FILTER (WHERE n = 1 AND first <> id OR n = 2 AND first <> last)"
             sql = f"SELECT sum(wrong) FROM (SELECT {wrong} AS wrong FROM ({rows}) x GROUP BY who) y"
             assert "plan on ids" in visits.explain(session, sql)["fast paths"]

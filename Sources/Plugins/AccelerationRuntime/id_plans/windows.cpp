@@ -18,7 +18,36 @@ namespace {
 
 using Output = Ordering::Output;
 
-// Rows whose only sort key never falls. A sort gives the same order, also among peers.
+// Threads load an epoch side by side, and late files come last, so rows in time order form a few ascending runs.
+constexpr idx_t RUNS_MAX = 1024, MERGES_PER_ROW = 4;
+
+// The rows from 0 on by their values, peers in their own order. Null if the runs are too many, or overlap too much.
+IdsPtr MergeRuns(Run &run, const Values &times) {
+	const int64_t *first = times.Data<int64_t>(), *last = first + times.count;
+	vector<idx_t> ends;
+	for (auto next = first; next < last; ends.push_back(next - first)) {
+		if (ends.size() == RUNS_MAX) {
+			return nullptr;
+		}
+		next = std::is_sorted_until(next, last);
+	}
+	auto order = run.NewIds(times.count);
+	uint32_t *rows = order->Data();
+	std::iota(rows, rows + times.count, 0);
+	auto is_earlier = [first](uint32_t a, uint32_t b) { return first[a] < first[b]; };
+	for (idx_t i = 1, merged = 0; i < ends.size(); i++) {
+		run.CheckInterrupt();
+		auto middle = rows + ends[i - 1], from = std::upper_bound(rows, middle, *middle, is_earlier);
+		auto to = std::lower_bound(middle, rows + ends[i], middle[-1], is_earlier);
+		if ((merged += to - from) > MERGES_PER_ROW * times.count) {
+			return nullptr;
+		}
+		std::inplace_merge(from, middle, to, is_earlier);
+	}
+	return order;
+}
+
+// Rows that nearly lie in the order of their only sort key. A sort gives the same order, also among peers.
 struct StoredOrder {
 	static std::optional<StoredOrder> Of(Run &run, const Relation &ordered) {
 		bool is_reversed = ordered.kind == Relation::REVERSED;
@@ -28,30 +57,31 @@ struct StoredOrder {
 			return std::nullopt;
 		}
 		auto times = Widened(run, run.ValuesOf(*key));
-		if (times->presence || !std::is_sorted(times->Data<int64_t>(), times->Data<int64_t>() + times->count)) {
+		auto rows = times->presence ? nullptr : MergeRuns(run, *times);
+		if (!rows) {
 			return std::nullopt;
 		}
 		bool is_descending = sorted.orders[0].direction == OrderType::DESCENDING;
-		return StoredOrder{run.IdsOf(*sorted.keys[0]), std::move(times), is_descending != is_reversed};
+		return StoredOrder{run.IdsOf(*sorted.keys[0]), std::move(rows), std::move(times), is_descending != is_reversed};
 	}
 
 	// `add` takes a row and its partition, and so does `write` once all rows of its frame were added.
 	template <class Add, class Write>
 	void Pass(Output::End end, Add add, Write write) const {
-		const uint32_t *numbers = partitions->Data();
+		const uint32_t *numbers = partitions->Data(), *order = rows->Data();
 		const int64_t *keys = times->Data<int64_t>();
 		const int64_t count = times->count, step = is_backward ? -1 : 1, last = is_backward ? 0 : count - 1;
-		for (int64_t row = count - 1 - last, written = row; row != last + step && count > 0; row += step) {
-			add(row, numbers[row]);
-			if (end == Output::ROW || row == last || keys[row + step] != keys[row]) {
-				for (; written != row + step; written += step) {
-					write(written, numbers[written]);
+		for (int64_t at = count - 1 - last, written = at; at != last + step; at += step) {
+			add(order[at], numbers[order[at]]);
+			if (end == Output::ROW || at == last || keys[order[at + step]] != keys[order[at]]) {
+				for (; written != at + step; written += step) {
+					write(order[written], numbers[order[written]]);
 				}
 			}
 		}
 	}
 
-	IdsPtr partitions;
+	IdsPtr partitions, rows;
 	ValuesPtr times;
 	bool is_backward;
 };
