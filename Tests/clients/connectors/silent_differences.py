@@ -189,7 +189,7 @@ with running:
             "SELECT to_json(x)::text FROM stacked", "WITH s AS MATERIALIZED (TABLE stacked) SELECT x || '' FROM s",
             "SELECT x::text FROM (SELECT * FROM (SELECT a FROM mixed) s UNION ALL SELECT 0.5) q(x)",
             "SELECT x::text FROM (SELECT coalesce(nullif(a, 2), b) FROM mixed GROUP BY 1) q(x)",
-            "SELECT (CASE WHEN a = 0 THEN 1 ELSE 1.5 END)::text FROM mixed GROUP BY CASE WHEN a = 0 THEN 1 ELSE 1.5 END",
+            "SELECT (CASE a WHEN 0 THEN 1 ELSE 1.5 END)::text FROM mixed GROUP BY CASE a WHEN 0 THEN 1 ELSE 1.5 END",
             "SELECT coalesce(sum(b) FILTER (WHERE a > 0), 0)::text FROM mixed GROUP BY a",
         ):
             equal((query, sorted(server.rows(query))), (query, sorted(source.rows(query))))

@@ -137,7 +137,8 @@ ValuesPtr ComputeInStoredOrder(Run &run, const Column &column) {
 
 // Null unless the other row is a neighbour.
 IdsPtr FindNeighboursInStoredOrder(Run &run, const Column &column) {
-	bool is_neighbour = column.window.kind == Output::SHIFTED && (column.window.offset == 1 || column.window.offset == -1);
+	bool is_neighbour =
+		column.window.kind == Output::SHIFTED && (column.window.offset == 1 || column.window.offset == -1);
 	auto order = is_neighbour ? StoredOrder::Of(run, *column.of) : std::nullopt;
 	if (!order) {
 		return nullptr;

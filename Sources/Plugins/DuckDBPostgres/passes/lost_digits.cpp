@@ -1,7 +1,8 @@
-// Where decimals meet, in CASE, UNION or an array, the engine gives them one type of at most 38 digits, and keeps those before the point: beside a
-// numeric(38,0), or a sum, 1.55 would become 2. A plan that has such a cast is never run. Its statement is read once more, with every decimal that can
-// meet another as a numeric without a precision; that is slower, so all other statements are spared it.
-// A plan that shows the digits of a padded number (padded_numbers.cpp) is read again in the same way.
+// Where decimals meet, in CASE, UNION or an array, the engine gives them one type of at most 38 digits, and keeps those
+// before the point: beside a numeric(38,0), or a sum, 1.55 would become 2. A plan that has such a cast is never run.
+// Its statement is read once more, with every decimal that can meet another as a numeric without a precision; that is
+// slower, so all other statements are spared it. A plan that shows the digits of a padded number (padded_numbers.cpp)
+// is read again in the same way.
 #include "padded_numbers.hpp"
 #include "../dialect.hpp"
 #include "../functions/functions.hpp"

@@ -107,7 +107,9 @@ package struct TableRules: StatementWork {
 
     /// A table with what the domains of its columns ask of rows, for whoever writes some.
     package func withDomains(_ table: TableDefinition) -> TableDefinition {
-        guard table.columns.contains(where: { $0.namedType != nil || !composites(of: $0).isEmpty }) else { return table }
+        guard table.columns.contains(where: { $0.namedType != nil || !composites(of: $0).isEmpty }) else {
+            return table
+        }
         let catalog = context.tableCatalog
         var table = table
         table.checks += table.columns.flatMap { fieldChecks(of: $0) }
