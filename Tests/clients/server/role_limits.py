@@ -182,13 +182,14 @@ with Server(program, folder, "--threads", "2") as server:
         ann.execute("DO $$ BEGIN INSERT INTO watched SELECT count(*) FROM t WHERE random() < 2; END $$")
         equal(one(ann, "SELECT run('SELECT max(h) FROM t WHERE random() < 2')"), 1)
         with ThreadPoolExecutor(1) as pool:
-            # A cross product may never end its first task, and so never report progress.
             scan = "SELECT max(hash(i)) FROM range(1000000000000000) r(i)"
             running = pool.submit(failure, ann.execute, scan)
             try:
-                started = "SELECT count(*) FROM leibrix.queries WHERE progress IS NOT NULL AND query = %s"
+                started = "SELECT count(*) FROM leibrix.queries WHERE state = 'running' AND query = %s"
                 until(lambda: one(server, started, scan))
                 bob.execute("SET statement_timeout = '200ms'")
+                # It is listed before it has its place, and may never report progress.
+                until(lambda: failure(bob.execute, "SELECT max(h) FROM t WHERE random() < 2"))
                 waiting = "SELECT max(h) FROM t WHERE random() < 2", "INSERT INTO notes SELECT max(h) FROM t"
                 for sql in *waiting, "DO $$ BEGIN NULL; END $$", "INSERT INTO watched VALUES (1)":
                     equal(refusal(bob, sql).sqlstate, "57014")
