@@ -2,6 +2,7 @@
 #include "translator.hpp"
 #include "../joins/collectors.hpp"
 #include "../slots/slots.hpp"
+#include "../stored/stored.hpp"
 
 namespace lbx::ids {
 
@@ -97,6 +98,16 @@ string Describe(const IdPlan &plan, const Reached &reached) {
 	return StringUtil::Join(lines, "\n");
 }
 
+// A plan on ids joins and groups nearly as fast as it would read stored rows, whose keys it must number again.
+void DiscountSubqueries(QueryFacts &facts) {
+	constexpr double WORTH_BESIDE_IDS = 1.0 / 8;
+	if (facts.subqueries) {
+		auto subqueries = *facts.subqueries;
+		std::for_each(subqueries.begin(), subqueries.end(), [](auto &subquery) { subquery.share *= WORTH_BESIDE_IDS; });
+		facts.subqueries = make_shared_ptr<const vector<SubqueryFacts>>(std::move(subqueries));
+	}
+}
+
 } // namespace
 
 struct Placement::Attempt : Translator {
@@ -128,6 +139,9 @@ void Placement::Place() {
 		Visit(search.root);
 		search.items.clear();
 		search.item_rows.clear();
+		if (!placed.empty()) {
+			DiscountSubqueries(*state.facts);
+		}
 	}
 }
 

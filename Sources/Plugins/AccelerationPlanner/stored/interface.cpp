@@ -1,5 +1,4 @@
 // The C interface of lbx_planner.h.
-#include "../id_plans/placement.hpp"
 #include "../normal_form/rules.hpp"
 #include "stored.hpp"
 
@@ -54,17 +53,11 @@ size_t lbx_facts_subquery_count(const lbx_facts *handle) {
 	return handle->facts->subqueries ? handle->facts->subqueries->size() : 0;
 }
 
-// A plan on ids joins and groups nearly as fast as it would read stored rows, whose keys it must number again.
-static double WorthBesideIds(const QueryFacts &facts) {
-	auto is_id_plan = [](const RewriteNote &note) { return note.name == string(ids::ID_PLAN) && !note.obstacle; };
-	return std::any_of(facts.rewrites.begin(), facts.rewrites.end(), is_id_plan) ? 1.0 / 8 : 1;
-}
-
 lbx_subquery lbx_facts_subquery(const lbx_facts *handle, size_t index) {
 	auto &own = (*handle->facts->subqueries)[index];
 	return {own.key,
 	        own.parent,
-	        own.share * WorthBesideIds(*handle->facts),
+	        own.share,
 	        own.is_served,
 	        own.columns.data(),
 	        own.columns.size(),
