@@ -183,6 +183,12 @@ with running:
         both("""CREATE VIEW stacked AS SELECT a AS x FROM mixed UNION ALL SELECT b FROM mixed;
             CREATE TABLE piled AS SELECT * FROM (SELECT a FROM mixed UNION ALL SELECT b FROM mixed) q(x);
             CREATE TABLE filled (x numeric); INSERT INTO filled TABLE stacked""")
+        both("CREATE MATERIALIZED VIEW written AS SELECT x::text FROM stacked")
+        both("""CREATE MATERIALIZED VIEW heaped AS
+            SELECT x || '' AS x FROM (SELECT coalesce(a, b) x FROM mixed GROUP BY 1) q""")
+        both("CREATE MATERIALIZED VIEW summed AS SELECT max(x) FROM stacked")
+        kinds = "SELECT view, maintenance FROM leibrix.materialized_views WHERE view IN ('summed', 'written')"
+        equal(sorted(server.rows(kinds)), [("summed", "incremental"), ("written", "computed")])
         for query in (
             "SELECT x::text FROM stacked", "SELECT x::text FROM piled", "SELECT x::text FROM filled",
             "SELECT count(*) FROM stacked WHERE x::text = '0'", "SELECT min(x)::text FROM stacked",
@@ -191,6 +197,10 @@ with running:
             "SELECT x::text FROM (SELECT coalesce(nullif(a, 2), b) FROM mixed GROUP BY 1) q(x)",
             "SELECT (CASE a WHEN 0 THEN 1 ELSE 1.5 END)::text FROM mixed GROUP BY CASE a WHEN 0 THEN 1 ELSE 1.5 END",
             "SELECT coalesce(sum(b) FILTER (WHERE a > 0), 0)::text FROM mixed GROUP BY a",
+            "SELECT row_to_json(s)::text FROM stacked s", "SELECT to_jsonb(s)::text FROM stacked s",
+            "SELECT s::text FROM stacked s", "SELECT jsonb_agg(s ORDER BY x)::text FROM stacked s",
+            "SELECT array_agg(x ORDER BY x)::text FROM stacked", "SELECT ARRAY[a, b]::text FROM mixed",
+            "SELECT y::text FROM stacked, unnest(ARRAY[x]) y", "TABLE written", "TABLE heaped",
         ):
             equal((query, sorted(server.rows(query))), (query, sorted(source.rows(query))))
         for pattern in "ab", "ab__", "ab____", "ab%":

@@ -76,6 +76,8 @@ typedef enum {
 } lbx_tree_form;
 // The tree of one query, in the form of json_serialize_sql: malloc'ed; NULL for what is none, or cannot be read.
 char *lbx_query_tree(duckdb_connection connection, const char *sql, lbx_tree_form form);
+// Whether a query makes a text of a number that has the scale of others beside it. False if it cannot be bound.
+bool lbx_shows_padded_number(duckdb_connection connection, const char *sql);
 
 #ifdef __cplusplus
 }

@@ -5,9 +5,13 @@
 //
 // own_scales.cpp avoids it within one select list. This file follows such numbers through a whole plan.
 #include "padded_numbers.hpp"
+#include "../dialect.hpp"
 #include "../functions/binding.hpp"
 #include "../functions/numeric/open_type.hpp"
 
+#include "duckdb/common/type_visitor.hpp"
+#include "duckdb/main/connection.hpp"
+#include "duckdb/planner/binder.hpp"
 #include "duckdb/planner/column_binding_map.hpp"
 #include "duckdb/planner/expression/list.hpp"
 #include "duckdb/planner/expression_iterator.hpp"
@@ -43,13 +47,13 @@ public:
 private:
 	bool IsPadded(Expression &expression) {
 		auto kind = expression.GetExpressionClass();
-		if (expression.return_type.id() != LogicalTypeId::DECIMAL || Calls(expression, {"round", "trunc"})) {
+		if (!Has(expression, LogicalTypeId::DECIMAL) || Calls(expression, {"round", "trunc"})) {
 			return false;
 		} else if (kind == ExpressionClass::BOUND_COLUMN_REF) {
 			return padded.count(expression.Cast<BoundColumnRefExpression>().binding) > 0;
 		}
 		bool chooses = kind == ExpressionClass::BOUND_CASE || kind == ExpressionClass::BOUND_OPERATOR ||
-		               Calls(expression, {"greatest", "least"});
+		               Calls(expression, {"greatest", "least", "list_value"});
 		return AnyChild(expression, [&](Bound &child) { return (chooses && RaisesScale(child)) || IsPadded(*child); });
 	}
 
@@ -65,13 +69,19 @@ private:
 		       std::count(names.begin(), names.end(), expression.Cast<BoundFunctionExpression>().function.name) > 0;
 	}
 
+	static bool Has(const Expression &expression, LogicalTypeId type) {
+		return TypeVisitor::Contains(expression.return_type, type);
+	}
+
 	static bool RaisesScale(Bound &value) {
 		auto &own = Uncast(value)->return_type;
 		return (own.IsIntegral() || own.id() == LogicalTypeId::DECIMAL) && ScaleOf(own) < ScaleOf(value->return_type);
 	}
 
 	bool MakesText(Expression &expression) {
-		bool is_text = expression.return_type.id() == LogicalTypeId::VARCHAR && !Calls(expression, {"to_char"});
+		// A row or an array is written by a cast of each of its values.
+		bool is_text = Has(expression, LogicalTypeId::VARCHAR) && !Has(expression, LogicalTypeId::DECIMAL) &&
+		               !Calls(expression, {"to_char"});
 		return AnyChild(expression, [&](Bound &child) { return (is_text && IsPadded(*child)) || MakesText(*child); });
 	}
 
@@ -96,7 +106,7 @@ private:
 
 	void NoteColumns(LogicalOperator &op) {
 		using Type = LogicalOperatorType;
-		if (op.type == Type::LOGICAL_PROJECTION || op.type == Type::LOGICAL_WINDOW) {
+		if (op.type == Type::LOGICAL_PROJECTION || op.type == Type::LOGICAL_WINDOW || op.type == Type::LOGICAL_UNNEST) {
 			NoteExpressions(op.GetTableIndex()[0], op.expressions);
 		} else if (op.type == Type::LOGICAL_AGGREGATE_AND_GROUP_BY) {
 			auto &aggregate = op.Cast<LogicalAggregate>();
@@ -107,6 +117,10 @@ private:
 			for (auto &branch : op.children) {
 				NoteColumnsOf(op.GetTableIndex()[0], *branch, true);
 			}
+		} else if (op.type == Type::LOGICAL_DELIM_GET && !padded.empty()) {
+			// A correlated subquery may read any of the columns that were visited before it.
+			auto columns = op.GetColumnBindings();
+			padded.insert(columns.begin(), columns.end());
 		} else if (op.type == Type::LOGICAL_CTE_REF) {
 			auto &reader = op.Cast<LogicalCTERef>();
 			if (auto item = with_items.find(reader.cte_index); item != with_items.end()) {
@@ -128,3 +142,22 @@ bool ShowsPaddedNumber(LogicalOperator &plan) {
 }
 
 } // namespace lbx
+
+bool lbx_shows_padded_number(duckdb_connection connection, const char *sql) {
+	auto &own = *reinterpret_cast<duckdb::Connection *>(connection);
+	auto state = lbx::DialectState::Of(*own.context);
+	bool shows = false;
+	try {
+		auto statements = own.ExtractStatements(sql);
+		own.context->ClearInterrupt();
+		own.context->RunFunctionInTransaction(
+			[&] {
+				lbx::Translate(*own.context, *statements.at(0), state->dialect, state->order);
+				shows = lbx::ShowsPaddedNumber(*duckdb::Binder::CreateBinder(*own.context)->Bind(*statements[0]).plan);
+			},
+			false);
+	} catch (const std::exception &) {
+		// The stream's planner reports what is wrong with the query.
+	}
+	return shows;
+}

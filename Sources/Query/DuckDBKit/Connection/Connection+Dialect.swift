@@ -105,6 +105,9 @@ extension Connection {
     /// In the dialect, where numbers keep their own scales inside aggregates, too.
     package func exactTree(of sql: String) -> String? { tree(of: sql, coded: LBX_TREE_EXACT) }
 
+    /// Whether a query makes a text of a number that has the scale of others beside it. False if it cannot be bound.
+    package func showsPaddedNumber(_ sql: String) -> Bool { unsafe lbx_shows_padded_number(handle, sql) }
+
     private func tree(of sql: String, coded form: lbx_tree_form) -> String? {
         guard let text = unsafe lbx_query_tree(handle, sql, form) else { return nil }
         defer { unsafe free(text) }

@@ -79,6 +79,9 @@ struct QueryInputs {
             || streams.contains { $0.isExact && roots[$0.name.lowercased()]?.isEmpty == false }
         // Such a view is computed instead.
         if isOfTables, streams.isEmpty { try PaddingUse.refuse(in: serialized, over: followed) }
+        if isPostgres, !followed.isEmpty, object.number == 0 || object.backing != nil {
+            try host.parser.refusePaddedNumbers(in: object)
+        }
         if isOfTables, object.meaning?.hasDuckDBAccessors != nil {
             let events = streams.filter { !$0.isExact || roots[$0.name.lowercased()]?.isEmpty != false }
             let readsEvents = !events.isEmpty && object.backing == nil
