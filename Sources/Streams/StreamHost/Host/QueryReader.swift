@@ -60,24 +60,6 @@ final class QueryReader: Sendable {
         throw LeibrixError(.streamNotSupported, "a stream's query is a SELECT", hint: "CREATE STREAM name AS SELECT … FROM source")
     }
 
-    /// A SELECT is planned again where it would show `0` as `0.00`. A stream has no such plan.
-    func refusePaddedNumbers(in object: StreamObject) throws(LeibrixError) {
-        guard let meaning = object.meaning else { return }
-        // The text of a catalog's view names its schemas, and those of its search path may be gone.
-        let schemas: [String] = (object.backing == nil ? meaning.searchPath : []) + ["pg_catalog"]
-        let path: String = schemas.map { "lbx.\(sqlIdentifier($0))" }.joined(separator: ",")
-        let shows: Bool = translating.withLock { connection in
-            connection.setDialect(meaning.dialect, meaning.dayOrder)
-            defer { _ = try? connection.execute("RESET search_path") }
-            return (try? connection.execute("SET search_path = \(sqlString(path))")) != nil
-                && connection.showsPaddedNumber(meaning.text)
-        }
-        guard shows else { return }
-        throw LeibrixError(
-            .streamNotSupported, "a stream cannot make a text of numbers with different scales",
-            hint: "Cast them to one type where they meet, such as numeric(12, 2).")
-    }
-
     /// As `read`, with DuckDB's serialization of the tree.
     func parse(_ text: String) throws(LeibrixError) -> (query: Query, serialized: String) {
         let answer = connection.withLock { connection -> Result<[[Value]], LeibrixError> in

@@ -80,7 +80,7 @@ struct QueryInputs {
         // Such a view is computed instead.
         if isOfTables, streams.isEmpty { try PaddingUse.refuse(in: serialized, over: followed) }
         if isPostgres, !followed.isEmpty, object.number == 0 || object.backing != nil {
-            try host.parser.refusePaddedNumbers(in: object)
+            try refusePaddedNumbers(object)
         }
         if isOfTables, object.meaning?.hasDuckDBAccessors != nil {
             let events = streams.filter { !$0.isExact || roots[$0.name.lowercased()]?.isEmpty != false }
@@ -120,6 +120,22 @@ struct QueryInputs {
         }
         if isPostgres, serialized.contains("numeric"), losesDigits(object) { try follow(&object, words, isExact: true) }
         if isPostgres, mayBecomeExact, !object.isExact, !asksLookup { try preferExact(&object, words) }
+    }
+
+    /// A SELECT is planned again where it would show `0` as `0.00`. A stream has no such plan.
+    private func refusePaddedNumbers(_ object: StreamObject) throws(LeibrixError) {
+        guard let meaning = object.meaning else { return }
+        // The text of a catalog's view names its schemas, and those of its search path may be gone.
+        let schemas: [String] = (object.backing == nil ? meaning.searchPath : []) + ["pg_catalog"]
+        let path: String = schemas.map { "lbx.\(sqlIdentifier($0))" }.joined(separator: ",")
+        // A running statement may wait for the parser's connection, so nothing may run under its lock.
+        let connection: Connection = try host.database.connect()
+        guard (try? connection.execute("SET search_path = \(sqlString(path))")) != nil else { return }
+        connection.setDialect(meaning.dialect, meaning.dayOrder)
+        guard connection.showsPaddedNumber(meaning.text) else { return }
+        throw LeibrixError(
+            .streamNotSupported, "a stream cannot make a text of numbers with different scales",
+            hint: "Cast them to one type where they meet, such as numeric(12, 2).")
     }
 
     /// How a serialized query names the types that do not compare as their texts do, or the functions that make them.
