@@ -6,6 +6,7 @@ from imports import Up, refused, rows
 from lakes import psycopg
 from own_server import Server
 from source_servers import eventually, postgres
+from waiting import until
 
 PROGRAM, FOLDER = sys.argv[1:3]
 SCHEMA = """
@@ -114,8 +115,9 @@ with postgres("wal_level=logical") as (cluster, _):
             """a view that uses the clock or the zone is read at each refresh; one that uses its reader is left out"""
             here, there = psycopg.connect(narrow, port=server.port, autocommit=True), psycopg.connect(narrow)
             equal(rows(here, "TABLE daily"), rows(there, "TABLE daily"))
-            ((first,),) = rows(here, "SELECT asked FROM clocked")
-            eventually(lambda: equal(rows(here, "SELECT asked FROM clocked")[0][0] > first, True), AssertionError)
+            # An idle source still writes its log once or twice, which causes a load by itself.
+            times = set()
+            until(lambda: times.update(rows(here, "SELECT asked FROM clocked")) or len(times) > 4)
             refused(here, "TABLE mine", "42P01")
             assert "It has the time of its last refresh" in server.output(), server.output()
 

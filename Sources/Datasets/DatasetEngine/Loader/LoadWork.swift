@@ -36,7 +36,8 @@ struct LoadWork {
             record: record, ready: ready, nowMS: nowMS, reloadsAll: request["all"]?.bool ?? false, dataDirectory: service.configuration.dataDirectory)
         planner.mayAppend = request["partial"]?.bool != true
         planner.usesWindow = ServerAdapter.hasSameStorage(poll.mark, as: record.polledMark)
-        planner.trustsMarks = adapter.marksAreExact || adapter.marksShowEveryChange && request["forced"]?.bool != true
+        let mustRead: Bool = request["forced"]?.bool == true || record.spec.postgres.followsClock
+        planner.trustsMarks = adapter.marksAreExact || adapter.marksShowEveryChange && !mustRead
         planner.hasAllEpochs = request["complete"]?.bool == true
         planner.followed = request["followed"]?.string.map { SpreadMark($0) }
         let isConfined = service.database.isConfined(record.spec.tenant)
