@@ -203,6 +203,18 @@ with running:
             "SELECT y::text FROM stacked, unnest(ARRAY[x]) y", "TABLE written", "TABLE heaped",
         ):
             equal((query, sorted(server.rows(query))), (query, sorted(source.rows(query))))
+        server.execute("CREATE SOURCE whole (a numeric(5, 0)); CREATE SOURCE cents (a numeric(6, 2))")
+        fed = "(SELECT a FROM whole UNION ALL SELECT a FROM cents) q"
+        for query in (
+            f"SELECT a::text FROM {fed}", f"SELECT concat(max(a)) FROM {fed}",
+            f"SELECT 1 FROM {fed} WHERE a || '' = '0'",
+            "SELECT x::text FROM (SELECT * FROM (SELECT a FROM mixed) s UNION ALL SELECT b FROM mixed) q(x)",
+        ):
+            error = failure(server.execute, f"CREATE STREAM padded AS {query}")
+            equal((query, "different scales" in str(error)), (query, True))
+        server.execute(f"CREATE STREAM rounded AS SELECT a, round(a, 1) AS r FROM {fed}")
+        cast = fed.replace("a FROM whole", "a::numeric(7, 2) AS a FROM whole")
+        server.execute(f"CREATE STREAM levelled AS SELECT a::text FROM {cast}")
         for pattern in "ab", "ab__", "ab____", "ab%":
             same(f"SELECT a FROM mixed WHERE coalesce(c, d) LIKE '{pattern}' ORDER BY a")
             same(f"SELECT a FROM mixed, unnest(ARRAY[c]) x WHERE x LIKE '{pattern}' ORDER BY a")

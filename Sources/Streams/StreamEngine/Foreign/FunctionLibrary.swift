@@ -11,6 +11,9 @@ public protocol FunctionLibrary: AnyObject, Sendable {
     /// Whether values are those of a SELECT to the last digit: numerics of any size, and the library's equality and order for types that have their own.
     var isExact: Bool { get }
 
+    /// Whether the query is in PostgreSQL's dialect.
+    var isPostgres: Bool { get }
+
     /// Whether sums and products of decimals get room for all the digits that they may have.
     var provesDigits: Bool { get }
 
@@ -41,6 +44,7 @@ extension FunctionLibrary {
     public var hasOwnZone: Bool { false }
     public var hasDuckDBAccessors: Bool? { nil }
     public var isExact: Bool { false }
+    public var isPostgres: Bool { false }
     public func value(of literal: String, as type: DataType) throws(LeibrixError) -> Value? { nil }
     public func isReplaceable(_ function: String) -> Bool { false }
     public var provesDigits: Bool { false }

@@ -14,20 +14,21 @@ extension PlanNode {
         return !ownCalls.isEmpty
     }
 
-    private var ownCalls: [ForeignCall] {
-        let scalars: [Scalar] =
-            switch kind {
-            case .input, .union, .arrival: []
-            case .filter(_, let predicate): [predicate]
-            case .project(_, let list): list
-            case .group(_, let plan, _), .window(_, let plan, _, _): plan.keys + plan.arguments
-            case .join(_, _, let plan): plan.leftKeys + plan.rightKeys + [plan.residual].compactMap(\.self)
-            case .top(_, let plan): plan.keys + plan.order.map(\.scalar)
-            case .over(_, let plan): plan.keys + plan.arguments
-            case .lookup(_, let plan): plan.keys + [plan.residual].compactMap(\.self)
-            }
-        return scalars.flatMap(\.foreignCalls)
+    /// The expressions that this node evaluates.
+    var scalars: [Scalar] {
+        switch kind {
+        case .input, .union, .arrival: []
+        case .filter(_, let predicate): [predicate]
+        case .project(_, let list): list
+        case .group(_, let plan, _), .window(_, let plan, _, _): plan.keys + plan.arguments
+        case .join(_, _, let plan): plan.leftKeys + plan.rightKeys + [plan.residual].compactMap(\.self)
+        case .top(_, let plan): plan.keys + plan.order.map(\.scalar)
+        case .over(_, let plan): plan.keys + plan.arguments
+        case .lookup(_, let plan): plan.keys + [plan.residual].compactMap(\.self)
+        }
     }
+
+    private var ownCalls: [ForeignCall] { scalars.flatMap(\.foreignCalls) }
 
     /// Those of this node and all below it.
     var calls: [ForeignCall] { ownCalls + children.flatMap(\.calls) }

@@ -27,6 +27,8 @@ struct PlanNode: Sendable {
     var types: [DataType]
     /// Of an input whose rows replace each other.
     var inputKey: UpsertKey?
+    /// The columns whose scale it raises to that of a set operation.
+    var paddedColumns: Set<Int> = []
 
     var kinds: [LaneKind] { types.map { $0.laneKind ?? .int } }
 }

@@ -69,6 +69,7 @@ struct StreamPlanner {
 
     func plan(_ query: Query) throws(LeibrixError) -> PlannedRelation {
         var planned = try plan(query, [:])
+        try checkPaddedNumbers(planned.node)
         (planned.node, planned.keyedTime) = try withKeyedTime(planned.node)
         try checkEmit(planned)
         try checkRetractedCalls(planned.node)
@@ -288,7 +289,10 @@ struct StreamPlanner {
             }
             scalars.append(cast)
         }
-        return PlanNode(kind: .project(relation.node, scalars), types: types)
+        let padded: [Int] = types.indices.filter { place in
+            relation.node.types[place].decimalShape.map { $0.scale < types[place].decimalShape?.scale ?? 0 } ?? false
+        }
+        return PlanNode(kind: .project(relation.node, scalars), types: types, paddedColumns: Set(padded))
     }
 
     func overUpdates(_ what: String, _ stream: String? = nil) -> LeibrixError {

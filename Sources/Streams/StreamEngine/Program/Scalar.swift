@@ -27,7 +27,7 @@ indirect enum Scalar: Hashable, Sendable {
 
     static func null(_ type: DataType) -> Scalar { .constant(.null, type) }
 
-    private var parts: [Scalar] {
+    var parts: [Scalar] {
         switch self {
         case .column, .constant: []
         case .cast(let inner, _, _): [inner]

@@ -36,6 +36,7 @@ final class EngineFunctions: FunctionLibrary {
     var roundsQuotients: Bool { hasRounded.withLock { $0 } }
 
     var hasDuckDBAccessors: Bool? { engine.meaning?.hasDuckDBAccessors }
+    var isPostgres: Bool { engine.meaning?.dialect == .postgres }
     var provesDigits: Bool { isExact && engine.meaning?.provesDigits == true }
     var planVersion: StreamPlanVersion { engine.meaning?.planVersion ?? .first }
 

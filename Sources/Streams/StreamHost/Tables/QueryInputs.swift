@@ -132,10 +132,7 @@ struct QueryInputs {
         let connection: Connection = try host.database.connect()
         guard (try? connection.execute("SET search_path = \(sqlString(path))")) != nil else { return }
         connection.setDialect(meaning.dialect, meaning.dayOrder)
-        guard connection.showsPaddedNumber(meaning.text) else { return }
-        throw LeibrixError(
-            .streamNotSupported, "a stream cannot make a text of numbers with different scales",
-            hint: "Cast them to one type where they meet, such as numeric(12, 2).")
+        if connection.showsPaddedNumber(meaning.text) { throw .paddedNumbers }
     }
 
     /// How a serialized query names the types that do not compare as their texts do, or the functions that make them.
