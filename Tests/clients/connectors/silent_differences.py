@@ -228,6 +228,38 @@ with running:
         equal([failure(side.execute, ragged).sqlstate for side in links], ["2202E"] * 2)
 
     @checked
+    def chosen_numbers():
+        """a view over a source makes PostgreSQL's text of a chosen number, or is refused"""
+        columns = "prices (k int, a numeric(5, 0), b numeric(6, 2))"
+        source.execute(f"CREATE TABLE {columns}")
+        server.execute(f"CREATE SOURCE {columns}")
+        choices = [
+            "coalesce(a, b)", "coalesce(b, 0)", "CASE WHEN k = 1 THEN a ELSE b END", "greatest(a, b)",
+            "abs(least(a, b))", "coalesce(b, 0) * 2",
+        ]
+        shapes = [
+            "SELECT ({0})::text FROM prices", "SELECT x::text FROM (SELECT {0} AS x FROM prices) q",
+            "SELECT x || '' FROM (SELECT {0} AS x FROM prices GROUP BY 1) q",
+            "SELECT k::text FROM prices WHERE ({0})::text = '0'", "SELECT sum({0})::text FROM prices GROUP BY k",
+            "SELECT round({0}, 1)::text FROM prices GROUP BY {0}",
+            "SELECT to_char({0}, '990.0') FROM prices GROUP BY {0}",
+        ]
+        queries = [shape.format(choice) for shape in shapes for choice in choices] + [
+            "SELECT coalesce(sum(b), 0)::text FROM prices GROUP BY k",
+            "SELECT coalesce(a::numeric(7, 2), b)::text FROM prices GROUP BY coalesce(a::numeric(7, 2), b)",
+        ]
+        for place, query in enumerate(queries):
+            server.execute(f"CREATE MATERIALIZED VIEW chosen{place} AS SELECT v FROM ({query}) q(v)")
+        both("INSERT INTO prices VALUES (1, 0, NULL), (2, NULL, 1.5), (3, 7, 2.25)")
+        for place, query in enumerate(queries):
+            wanted = query, sorted(source.rows(query))
+            eventually(lambda: (query, sorted(server.rows(f"SELECT v FROM chosen{place}"))), wanted)
+        for choice in choices:
+            query = f"SELECT ({choice})::text FROM prices GROUP BY {choice}"
+            error = failure(server.execute, f"CREATE MATERIALIZED VIEW padded AS {query}")
+            equal((query, "different scales" in str(error)), (query, True))
+
+    @checked
     def groups():
         """a match is divided among its groups as in PostgreSQL, whatever the order of the alternatives"""
         for text, pattern in (

@@ -49,7 +49,7 @@ extension Binder {
                 ? mismatch("\(call.name)()", arguments.map(\.type), expression)
                 : Self.unsupported("the function \(call.name)()", expression)
         }
-        return scalar
+        return ForeignText.choosing.contains(call.name) ? scope.notingPadding(scalar, of: arguments) : scalar
     }
 
     private static let known: Set<String> = Set(operators.keys).union(ofDouble.keys).union(ofText.keys).union(ofTexts.keys)

@@ -31,19 +31,22 @@ extension Binder {
     func foreign(_ expression: Expression) throws(LeibrixError) -> Scalar? {
         guard let library = scope.library else { return nil }
         var text = ForeignText(self)
-        guard let sql = try? text.sql(expression), let made = try? library.expression(sql, text.arguments.map(\.type), functions: text.functions)
+        guard let plain = try? text.sql(expression),
+            let unmarked = try? library.expression(plain, text.arguments.map(\.type), functions: text.functions)
         else { return nil }
         try requireValidConstants(in: text, expression)
+        let call: ForeignCall = keepingScales(ForeignCall(sql: plain, expression: unmarked), text, expression)
+        let made: any ForeignExpression = call.expression
         guard made.type.laneKind != nil else {
             throw Self.unsupported(
                 "a value of type \(made.type)", expression,
                 hint: "Cast it to text. unnest(…) makes rows of a list's elements, and to_json(…) a text of any value.")
         }
-        guard text.arguments.isEmpty else { return .call(.foreign(ForeignCall(sql: sql, expression: made)), text.arguments, made.type) }
+        guard text.arguments.isEmpty else { return .call(.foreign(call), text.arguments, made.type) }
         if let dependency = made.dependency { throw .varying(dependency) }
         if !scope.isExact, scope.planVersion.isAtLeast(.fourth), text.functions.contains(where: library.isReplaceable) {
             // A constant would keep the old value until a restart, whose replay would then change past results.
-            return try scope.computed(sql, [.constant(.integer(0), .integer)])
+            return try scope.computed(call.sql, [.constant(.integer(0), .integer)])
         }
         return (try? made.constant()).map { .constant($0, made.type) }
     }

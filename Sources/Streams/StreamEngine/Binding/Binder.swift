@@ -218,7 +218,7 @@ struct Binder {
             throw mismatch("COALESCE", scalars.map(\.type), expression)
         }
         let branches = unified.dropLast().map { Scalar.Branch(.call(.isNotNull, [$0], .boolean), $0) }
-        return branches.isEmpty ? last : .choose(branches, otherwise: last, last.type)
+        return branches.isEmpty ? last : scope.notingPadding(.choose(branches, otherwise: last, last.type), of: scalars)
     }
 
     private func conditional(
@@ -233,8 +233,8 @@ struct Binder {
         values.append(try bind(otherwise))
         try checkZone(values.map(\.type), expression)
         guard let unified = Typing.unifyAll(values) else { throw mismatch("CASE", values.map(\.type), expression) }
-        return .choose(
-            zip(conditions, unified).map { Scalar.Branch($0, $1) }, otherwise: unified[unified.count - 1], unified[0].type)
+        let cases: [Scalar.Branch] = zip(conditions, unified).map { Scalar.Branch($0, $1) }
+        return scope.notingPadding(.choose(cases, otherwise: unified[unified.count - 1], unified[0].type), of: values)
     }
 
     private func bindCast(_ inner: Expression, _ type: DataType, _ isTry: Bool, _ expression: Expression) throws(LeibrixError) -> Scalar {

@@ -13,8 +13,29 @@ struct ForeignText {
     private var reads: Int = 0
     /// Parameters of lambdas around the place at hand.
     private var hidden: Set<String> = []
+    /// Whether each choice among numbers is written so that it keeps their scales.
+    private let marksChoices: Bool
+    private(set) var hasChoices: Bool = false
+    /// The arguments that are read outside of all functions that set a scale.
+    private(set) var unroundedArguments: Set<Int> = []
+    private var isRounded: Bool = false
 
-    init(_ binder: Binder) { self.binder = binder }
+    /// Functions whose result is one of their arguments, or all of them.
+    static let choosing: Set<String> = ["greatest", "least", "if", "ifnull", "list_value"]
+    private static let rounding: Set<String> = ["round", "trunc", "floor", "ceil", "ceiling", "to_char"]
+
+    init(_ binder: Binder, marksChoices: Bool = false) {
+        self.binder = binder
+        self.marksChoices = marksChoices
+    }
+
+    static func marked(_ sql: String) -> String { "system.pg_catalog.lbx_scaled(\(sql))" }
+
+    private mutating func choice(_ sql: String) -> String {
+        guard !isRounded else { return sql }
+        hasChoices = true
+        return marksChoices ? Self.marked(sql) : sql
+    }
 
     /// Throws for what is no scalar expression of its arguments.
     mutating func sql(_ expression: Expression) throws(LeibrixError) -> String {
@@ -46,13 +67,14 @@ struct ForeignText {
         case .isNotNull(let operand): return "(\(try sql(operand)) IS NOT NULL)"
         case .inList(let operand, let items, let isNegated): return "(\(try sql(operand)) \(isNegated ? "NOT " : "")IN (\(try list(items, ", "))))"
         case .between(let operand, let lower, let upper): return "(\(try sql(operand)) BETWEEN \(try sql(lower)) AND \(try sql(upper)))"
-        case .coalesce(let parts): return "coalesce(\(try list(parts, ", ")))"
+        case .coalesce(let parts): return choice("coalesce(\(try list(parts, ", ")))")
         case .conditional(let branches, let otherwise):
             var text = "(CASE"
             for branch in branches { text += " WHEN \(try sql(branch.condition)) THEN \(try result(branch.result))" }
-            return text + " ELSE \(try result(otherwise)) END)"
+            text += " ELSE \(try result(otherwise)) END)"
+            return choice(text)
         case .cast(let operand, let type, let isTry): return "\(isTry ? "TRY_CAST" : "CAST")(\(try sql(operand)) AS \(type))"
-        case .array(let items): return "[\(try list(items, ", "))]"
+        case .array(let items): return choice("[\(try list(items, ", "))]")
         case .element(let base, let place): return "(\(try sql(base)))[\(try sql(place))]"
         case .slice(let parts): return "(\(try sql(parts[0])))[\(try list(Array(parts.dropFirst()), ":"))]"
         case .field(let base, let name): return "struct_extract(\(try sql(base)), \(sqlString(name)))"
@@ -71,9 +93,10 @@ struct ForeignText {
 
     private mutating func argument(_ scalar: Scalar) -> String {
         reads += 1
-        if let index = arguments.firstIndex(of: scalar) { return "c\(index)" }
-        arguments.append(scalar)
-        return "c\(arguments.count - 1)"
+        let index: Int = arguments.firstIndex(of: scalar) ?? arguments.count
+        if index == arguments.count { arguments.append(scalar) }
+        if !isRounded { unroundedArguments.insert(index) }
+        return "c\(index)"
     }
 
     private mutating func list(_ parts: [Expression], _ separator: String) throws(LeibrixError) -> String {
@@ -85,6 +108,9 @@ struct ForeignText {
     private mutating func call(_ call: FunctionCall, _ expression: Expression) throws(LeibrixError) -> String {
         guard call.isPlain, !WindowFunctions.names.contains(call.name) else { throw Binder.unsupported("\(call.name)() here", expression) }
         functions.append(call.name)
+        let wasRounded: Bool = isRounded
+        isRounded = wasRounded || Self.rounding.contains(call.name)
+        defer { isRounded = wasRounded }
         var texts: [String] = []
         for argument in call.arguments { texts.append((argument.alias.map { "\(sqlIdentifier($0)) := " } ?? "") + (try sql(argument))) }
         if let accessor = binder.duckDBAccessor(call, texts) { return accessor }
@@ -94,7 +120,7 @@ struct ForeignText {
             }
             constants.append(Self.spelled(call, samples))
         }
-        return Self.spelled(call, texts)
+        return Self.choosing.contains(call.name) ? choice(Self.spelled(call, texts)) : Self.spelled(call, texts)
     }
 
     /// Functions of times that take the name of a unit or a zone. An unknown one fails for any time, so a call with

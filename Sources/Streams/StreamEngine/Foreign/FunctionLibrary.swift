@@ -74,6 +74,10 @@ extension ForeignExpression {
 struct ForeignCall: Hashable, Sendable {
     let sql: String
     let expression: any ForeignExpression
+    /// Whether its result is chosen among numbers of different scales.
+    var pads: Bool = false
+    /// The arguments whose scale does not show in its result.
+    var roundedArguments: Set<Int> = []
 
     static func == (left: ForeignCall, right: ForeignCall) -> Bool { left.sql.hasSameBytes(as: right.sql) }
     func hash(into hasher: inout Hasher) { hasher.combine(sql) }

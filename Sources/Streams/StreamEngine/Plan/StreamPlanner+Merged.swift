@@ -32,8 +32,9 @@ extension StreamPlanner {
             else {
                 throw LeibrixError(.typeMismatch, "USING columns of types \(all[index].type) and \(all[other].type)", hint: "CAST one of them.")
             }
-            scalars.append(
-                .choose([.init(.call(.isNotNull, [both.0], .boolean), both.0)], otherwise: both.1, both.0.type))
+            let first = Scalar.Branch(.call(.isNotNull, [both.0], .boolean), both.0)
+            let sides: [Scalar] = [index, other].map { .column($0, all[$0].type) }
+            scalars.append(relation.scope.notingPadding(.choose([first], otherwise: both.1, both.0.type), of: sides))
             columns.append(Scope.Column(relation: nil, name: all[index].name, type: both.0.type))
         }
         for index in leftCount..<all.count where !isMerged(all[index]) { add(index, all[index]) }

@@ -1,14 +1,11 @@
-// A set operation gives its numbers the largest scale among its branches. They stay equal, but their text does not:
-// PostgreSQL has `0` where a stream would have `0.00`.
+// A set operation, and a choice such as CASE, give their numbers the largest scale among their branches. The numbers
+// stay equal, but their text does not: PostgreSQL has `0` where a stream would have `0.00`.
 package import Base
 internal import Columnar
 
 extension StreamPlanner {
     func checkPaddedNumbers(_ plan: PlanNode) throws(LeibrixError) {
-        guard let library, library.isPostgres, library.planVersion.isAtLeast(.sixth),
-            plan.contains({ !$0.paddedColumns.isEmpty })
-        else { return }
-        _ = try padded(plan)
+        if library?.tracksPadding == true { _ = try padded(plan) }
     }
 
     /// The columns of a node that may hold padded numbers.
@@ -38,19 +35,25 @@ extension StreamPlanner {
 }
 
 extension Scalar {
-    fileprivate func isPadded(by columns: Set<Int>) -> Bool {
-        guard case .decimal(_, let scale) = type.base else { return false }
+    func isPadded(by columns: Set<Int>) -> Bool {
+        guard let scale = type.fixedScale else { return false }
         switch self {
         case .column(let place, _): return columns.contains(place)
-        case .cast(let inner, _, _) where inner.type.decimalShape?.scale != Int(scale): return false
+        case .cast(let inner, _, _) where inner.type.fixedScale != scale: return false
         case .call(.round, _, _), .call(.truncate, _, _), .call(.floor, _, _), .call(.ceil, _, _): return false
-        default: return parts.contains { $0.isPadded(by: columns) }
+        case .call(.foreign(let call), _, _) where call.pads: return true
+        case .choose(let branches, _, _) where branches.first?.pads == true: return true
+        default: return unroundedParts.contains { $0.isPadded(by: columns) }
         }
     }
 
-    /// A call of the library is opaque, so one that rounds before it writes counts too.
     fileprivate func isText(ofAny columns: Set<Int>) -> Bool {
-        type.base == .varchar && type != .numeric && parts.contains { $0.isPadded(by: columns) }
+        type.base == .varchar && type != .numeric && unroundedParts.contains { $0.isPadded(by: columns) }
+    }
+
+    private var unroundedParts: [Scalar] {
+        guard case .call(.foreign(let call), let arguments, _) = self else { return parts }
+        return arguments.indices.filter { !call.roundedArguments.contains($0) }.map { arguments[$0] }
     }
 }
 

@@ -12,9 +12,12 @@ indirect enum Scalar: Hashable, Sendable {
     struct Branch: Hashable, Sendable {
         var condition: Scalar
         var value: Scalar
-        init(_ condition: Scalar, _ value: Scalar) {
+        /// Set in the first branch of a choice among numbers of different scales.
+        var pads: Bool
+        init(_ condition: Scalar, _ value: Scalar, pads: Bool = false) {
             self.condition = condition
             self.value = value
+            self.pads = pads
         }
     }
 
@@ -133,7 +136,7 @@ indirect enum Scalar: Hashable, Sendable {
         case .call(let function, let arguments, let type): .call(function, arguments.map { $0.moved(place) }, type)
         case .choose(let branches, let otherwise, let type):
             .choose(
-                branches.map { Branch($0.condition.moved(place), $0.value.moved(place)) },
+                branches.map { Branch($0.condition.moved(place), $0.value.moved(place), pads: $0.pads) },
                 otherwise: otherwise.moved(place), type)
         }
     }

@@ -118,7 +118,10 @@ struct QueryInputs {
             object.meaning?.roundsNumerics = readsNumerics
             if readsNumerics, !wasRounding { try refuseRounding(object) }
         }
-        if isPostgres, serialized.contains("numeric"), losesDigits(object) { try follow(&object, words, isExact: true) }
+        // The planner refuses a cast to numeric that only an exact stream can hold.
+        if isPostgres, serialized.contains("numeric"), refusal(of: object)?.code == .notSupported {
+            try follow(&object, words, isExact: true)
+        }
         if isPostgres, mayBecomeExact, !object.isExact, !asksLookup { try preferExact(&object, words) }
     }
 
@@ -139,11 +142,14 @@ struct QueryInputs {
     private static let orderedTypes: [String] =
         ["tsvector\"", "tsquery\""] + (["inet", "cidr", "citext"] + DataType.rangeElements.keys).map { "\"\($0)\"" }
 
-    /// Only an exact stream has all digits of a quotient, and the order of the types that it casts a text to.
+    /// Only an exact stream has all digits of a quotient, the scale of each number that a CASE chooses, and the order
+    /// of the types that it casts a text to.
     private func preferExact(_ object: inout StreamObject, _ words: MentionedNames) throws(LeibrixError) {
         let lowered: String = serialized.lowercased()
         let makesOwnTypes: Bool = Self.orderedTypes.contains { lowered.contains($0) }
-        guard makesOwnTypes || roundsQuotients(object) else { return }
+        let chooses: Bool = lowered.contains("lbx_scaled") || lowered.contains("lbx_gathered")
+        let padsNumbers: Bool = chooses && refusal(of: object)?.message == LeibrixError.paddedNumbers.message
+        guard makesOwnTypes || padsNumbers || roundsQuotients(object) else { return }
         var exact: StreamObject = object
         try follow(&exact, words, isExact: true)
         if (try? host.explainUnmade(exact)) != nil { object = exact }
@@ -166,10 +172,9 @@ struct QueryInputs {
             hint: "Declare the column as numeric(p, s), or cast it in a stream that this query reads.")
     }
 
-    /// Whether the planner refuses a cast to numeric that only an exact stream can hold.
-    private func losesDigits(_ object: StreamObject) -> Bool {
-        do throws(LeibrixError) { _ = try host.explainUnmade(object) } catch { return error.code == .notSupported }
-        return false
+    private func refusal(of object: StreamObject) -> LeibrixError? {
+        do throws(LeibrixError) { _ = try host.explainUnmade(object) } catch { return error }
+        return nil
     }
 
     private func follow(_ object: inout StreamObject, _ words: MentionedNames, isExact: Bool) throws(LeibrixError) {
