@@ -243,6 +243,7 @@ with running:
             "SELECT k::text FROM prices WHERE ({0})::text = '0'", "SELECT sum({0})::text FROM prices GROUP BY k",
             "SELECT round({0}, 1)::text FROM prices GROUP BY {0}",
             "SELECT to_char({0}, '990.0') FROM prices GROUP BY {0}",
+            "SELECT array_agg({0} ORDER BY k)::text FROM prices",
         ]
         queries = [shape.format(choice) for shape in shapes for choice in choices] + [
             "SELECT coalesce(sum(b), 0)::text FROM prices GROUP BY k",

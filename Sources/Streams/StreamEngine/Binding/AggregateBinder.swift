@@ -156,8 +156,8 @@ struct AggregateBinder {
     private mutating func gather(_ call: FunctionCall, _ expression: Expression) throws(LeibrixError) -> (index: Int, type: DataType) {
         guard call.arguments.count == 1 else { throw Binder.unsupported("\(call.name)() so", expression, hint: "\(call.name)(value ORDER BY …)") }
         let value = try binder.bind(call.arguments[0])
-        // Equal numbers would be told apart by their texts.
-        if call.isDistinct, value.isPadded(by: []) { throw .paddedNumbers }
+        // A list has one scale, and DISTINCT would tell equal numbers apart by their texts.
+        if value.isPadded(by: []) { throw .paddedNumbers }
         let json = Expression(.cast(Expression(.call(FunctionCall("to_json", [call.arguments[0]]))), .varchar, isTry: false))
         let written = value.type.integerRange != nil ? Typing.cast(value, to: .varchar) : try binder.bind(json)
         guard let written, !value.type.isOpaque || !call.isDistinct else { throw Binder.unsupported("\(call.name)() of a value of type \(value.type)", expression) }

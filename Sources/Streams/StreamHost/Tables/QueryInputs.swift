@@ -147,7 +147,7 @@ struct QueryInputs {
     private func preferExact(_ object: inout StreamObject, _ words: MentionedNames) throws(LeibrixError) {
         let lowered: String = serialized.lowercased()
         let makesOwnTypes: Bool = Self.orderedTypes.contains { lowered.contains($0) }
-        let chooses: Bool = lowered.contains("lbx_scaled") || lowered.contains("lbx_gathered")
+        let chooses: Bool = ["coalesce", "case_expr", "greatest", "least"].contains { lowered.contains($0) }
         let padsNumbers: Bool = chooses && refusal(of: object)?.message == LeibrixError.paddedNumbers.message
         guard makesOwnTypes || padsNumbers || roundsQuotients(object) else { return }
         var exact: StreamObject = object
