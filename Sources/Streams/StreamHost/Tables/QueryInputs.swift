@@ -148,7 +148,7 @@ struct QueryInputs {
         let lowered: String = serialized.lowercased()
         let makesOwnTypes: Bool = Self.orderedTypes.contains { lowered.contains($0) }
         let chooses: Bool = ["coalesce", "case_expr", "greatest", "least"].contains { lowered.contains($0) }
-        let padsNumbers: Bool = chooses && refusal(of: object)?.message == LeibrixError.paddedNumbers.message
+        let padsNumbers: Bool = chooses && refusal(of: object) == .paddedNumbers
         guard makesOwnTypes || padsNumbers || roundsQuotients(object) else { return }
         var exact: StreamObject = object
         try follow(&exact, words, isExact: true)
